@@ -244,6 +244,14 @@ public sealed partial class WriteAheadLog
     {
         Segment torn = reader.Segment;
         log.Info("repairing", new LogField("path", torn.Path), new LogField("offset", reader.Offset), new LogField("found", reader.TornBecause));
+
+        // The copy is only for diagnosis. It must not keep a member from starting, or take what the next segment and the database need.
+        if (files.FreeBytes(directory) < 3 * Math.Max(torn.Length, new WalOptions().SegmentBytes))
+        {
+            log.Warn("keeping no copy of the torn segment, because the disk is nearly full", new LogField("path", torn.Path));
+            return;
+        }
+
         using (IFile broken = files.Open(torn.Path + ".broken", FileOpenMode.Truncate, FileAccess.ReadWrite))
         {
             byte[] piece = new byte[1 << 20];

@@ -166,6 +166,17 @@ public class DamageTests
     }
 
     [Fact]
+    public void A_torn_end_is_repaired_on_a_disk_without_space_for_a_copy()
+    {
+        byte[] damaged = [.. _intact];
+        damaged.AsSpan((_frames[12].Start / 512 + 1) * 512, 512).Clear();
+        _disk.WriteFile(_path, damaged);
+        _disk.CapacityBytes = _disk.OccupiedBytes;
+        using WalReopened opened = new(_disk);
+        Assert.True(opened.Found.Repaired);
+    }
+
+    [Fact]
     public void The_segment_as_it_was_is_kept_and_the_torn_end_never_comes_back()
     {
         byte[] damaged = [.. _intact];

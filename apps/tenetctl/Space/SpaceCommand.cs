@@ -95,19 +95,25 @@ internal static class SpaceCommand
         if (isCorrupt)
             return report with { Advice = SpaceAdvisor.WhileCorrupt };
         if (whole.Decision is not { } decision || decision.Limits[0].IsFull || Raiser(decision, whole.Header.MemberId, members) is not { ClientURLs: [var url, ..] } raiser)
-            return report with { Advice = await AdviseAsync(whole, endpoint: null) };
+            return report with { Advice = await AdviseAsync(whole, endpoint: null, members.Members.Count) };
 
         // Only the member that has raised the alarm knows why.
-        SpaceResponse? its = await AskOneAsync(session, url, new(request) { Prefix = ByteString.Empty }, counting);
-        SpaceAdvice advice = await AdviseAsync(its ?? whole, its is null ? null : url);
-        string name = SpaceText.Name(ByteString.CopyFromUtf8(raiser.Name));
-        string note = its is null ? $"Member {name} has raised the alarm, and does not say why. Check its quota and its disk." : $"Member {name} has raised the alarm, and says:";
+        (bool answers, SpaceResponse? its) = await AskOneAsync(session, url, new(request) { Prefix = ByteString.Empty }, counting);
+
+        // A command for the whole cluster would wait for a member that is down.
+        SpaceAdvice advice = await AdviseAsync(its ?? whole, its is null ? null : url, answers ? members.Members.Count : 1);
+        string note = $"Member {SpaceText.Name(ByteString.CopyFromUtf8(raiser.Name))} has raised the alarm, and " + (answers, its) switch
+        {
+            (false, _) => "does not answer. If it is down, a leader with space ends its alarm after 10 s.",
+            (_, null) => "cannot say why. Check its quota.",
+            _ => "says:",
+        };
         return report with { Advice = advice with { Findings = [note, .. advice.Findings] } };
 
-        async Task<SpaceAdvice> AdviseAsync(SpaceResponse counted, string? endpoint)
+        async Task<SpaceAdvice> AdviseAsync(SpaceResponse counted, string? endpoint, int reachable)
         {
             ByteString? sample = SpaceAdvisor.BulkOf(counted) is { } bulk ? await FirstValueAsync(session, bulk.Name) : null;
-            return new SpaceAdvisor(new(globals, endpoint), counted, report.KnowsHistory, members.Members.Count, sample).Advise();
+            return new SpaceAdvisor(new(globals, endpoint), counted, report.KnowsHistory, reachable, sample).Advise();
         }
     }
 
@@ -150,25 +156,25 @@ internal static class SpaceCommand
     {
         foreach (string endpoint in session.Addresses.Count > 1 ? session.Addresses : [])
         {
-            if (await AskOneAsync(session, endpoint, request, options) is { } space)
+            if (await AskOneAsync(session, endpoint, request, options) is (_, { } space))
                 return space;
         }
 
         return null;
     }
 
-    /// <returns>Null if it is down, or does not have the method.</returns>
-    private static async Task<SpaceResponse?> AskOneAsync(Session session, string endpoint, SpaceRequest request, CallOptions options)
+    /// <returns>No count if it is down, or does not have the method.</returns>
+    private static async Task<(bool Answers, SpaceResponse? Space)> AskOneAsync(Session session, string endpoint, SpaceRequest request, CallOptions options)
     {
         ClientInvoker member = session.Calls.At(endpoint);
         try
         {
             await member.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation);
-            return await member.UnaryAsync(Method, request, options, session.Cancellation);
+            return (true, await member.UnaryAsync(Method, request, options, session.Cancellation));
         }
         catch (CallException failure) when (failure is UnavailableException or { Code: StatusCode.Unimplemented })
         {
-            return null;
+            return (failure is not UnavailableException, null);
         }
     }
 

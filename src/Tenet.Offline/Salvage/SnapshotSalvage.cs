@@ -60,9 +60,9 @@ internal sealed class SnapshotSalvage(IFileSystem files, SalvageOptions options)
             _report.Notes.Add("each record was compared with the checkpoint");
         bool isWhole = Enum.GetValues<Bucket>().Where(static bucket => bucket != Bucket.Key).Max(found.TrustOf) == Trust.Sound && history.IsWhole;
         if (found.File.Damaged.Count > 0)
-            _report.Notes.Add($"damaged pages of {source.DatabasePath}: {Pages(found.File.Damaged)}");
+            _report.Notes.Add($"IDs of the damaged pages of {source.DatabasePath}: {Pages(found.File.Damaged)}");
         if (found.File.Corrected.Count > 0)
-            _report.Notes.Add($"pages with one flipped bit, which their checksums have corrected: {Pages(found.File.Corrected)}");
+            _report.Notes.Add($"IDs of the pages with one flipped bit, which their checksums have corrected: {Pages(found.File.Corrected)}");
         SalvagedKeys? keys = isWhole || !TryRebuild(source, history) ? Copy(source, history) : null;
 
         using Backend backend = Backend.Open(files, Database, new BackendOptions());

@@ -65,7 +65,7 @@ internal static class CommonFindings
     /// <param name="level">Critical if acknowledged writes may not be restorable.</param>
     public static Finding ArchiveFailing(IEnumerable<string> problems, string level) => Finding.Of(
         "archive-failing", level, "The archive is not well",
-        $"{string.Join(' ', problems.Select(Sentence))} Clients notice nothing, but a restore may lack data.",
+        $"{string.Join(' ', problems.Select(Sentence))} A restore may lack data, and the log that is kept meanwhile can fill the disk.",
         "Check the archive's storage, and read the writer's log. `tenetctl backup status` shows what can be restored.");
 
     /// <summary>The used share of a prefix's quota, by bytes or by keys.</summary>

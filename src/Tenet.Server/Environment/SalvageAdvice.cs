@@ -18,7 +18,7 @@ internal static class SalvageAdvice
         string log = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.EffectiveWalDirectory));
         string? otherLog = log == Path.Combine(member, "wal") ? null : log;
         string move = $"`mv {Word(member)} {Word(aside)}`" + (otherLog is null ? "" : $" and `mv {Word(log)} {Word($"{log}.salvaged-{time}")}`");
-        string archive = environment.Archive is null ? "" : " give the member an empty backup-url,";
+        string archive = environment.Archive is null ? "" : " set the member's backup-url to a new, empty location,";
         string restore = environment.Plan?.AdviceToRestore(Word(aside + ".db"))
             ?? $"run `{Restore(options, aside + ".db", data, time)}{LogFlag(otherLog)}` as the member's user, and start the member";
         return $"Without a backup, stop the member and run `{Command(data, aside + ".db", otherLog)}`, which saves what is readable and names the lost keys. "

@@ -187,8 +187,8 @@ public sealed partial class KvService
     private void LogSlowRange(in RequestTrace trace, RangeRequest request, FoundRange found) => trace.Log(
         _member.Log,
         "range",
-        new LogField("range_begin", request.Key.ToStringUtf8()),
-        new LogField("range_end", request.RangeEnd.ToStringUtf8()),
+        new LogField("range_begin", RequestText.Key(request.Key)),
+        new LogField("range_end", RequestText.Key(request.RangeEnd)),
         new LogField("response_count", found.Count),
         new LogField("response_revision", found.Revision));
 

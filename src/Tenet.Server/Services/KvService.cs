@@ -80,7 +80,7 @@ public sealed partial class KvService
             Traced(pending, "store kv pair into bolt db").Log(
                 _member.Log,
                 "put",
-                new LogField("key", request.Key.ToStringUtf8()),
+                new LogField("key", RequestText.Key(request.Key)),
                 new LogField("req_size", request.CalculateSize()),
                 new LogField("response_revision", response.Header.Revision));
         }
@@ -102,8 +102,8 @@ public sealed partial class KvService
             trace.Log(
                 _member.Log,
                 "delete_range",
-                new LogField("key", request.Key.ToStringUtf8()),
-                new LogField("range_end", request.RangeEnd.ToStringUtf8()),
+                new LogField("key", RequestText.Key(request.Key)),
+                new LogField("range_end", RequestText.Key(request.RangeEnd)),
                 new LogField("deleted", response.Deleted),
                 new LogField("response_revision", response.Header.Revision));
         }

@@ -46,7 +46,11 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
         if (IsTight)
         {
             (int segments, int kept) = (Segments, SegmentsKept);
-            disk = disk with { IsLogFull = NeedsSegmentSoon && !FitsSegment, IsLogShrinking = kept > 0 && segments > kept, IsLogKept = segments > 2 && kept is 0 or > 2 };
+            bool isFull = NeedsSegmentSoon && !FitsSegment;
+
+            // A working archive can lack the segment before the present one, for a moment.
+            int usual = isFull || disk.IsExhausted ? 1 : 2;
+            disk = disk with { IsLogFull = isFull, IsLogShrinking = kept > 0 && segments > kept, IsLogKept = (kept == 0 ? segments : kept) > usual };
         }
 
         // The record of a deletion is smaller than the memory that attaches its key to a lease.

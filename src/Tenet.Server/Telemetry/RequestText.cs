@@ -9,6 +9,13 @@ namespace Tenet.Server.Telemetry;
 /// <summary>Requests as log lines show them: keys readable, of values only the size (docs/spec/api.md, 8.2).</summary>
 internal static class RequestText
 {
+    /// <summary>Escaping a line rents several times its size from a pool, which keeps that for each thread. Whole requests would fill a small heap.</summary>
+    private const int CharsMax = 8 * 1024;
+
+    private const int KeyBytesMax = 1024;
+
+    public static string Key(ByteString key) => key.Length <= KeyBytesMax ? key.ToStringUtf8() : Encoding.UTF8.GetString(key.Span[..KeyBytesMax]) + "...";
+
     public static string Of(IMessage request)
     {
         StringBuilder text = new();
@@ -34,7 +41,7 @@ internal static class RequestText
                 break;
         }
 
-        return text.ToString().TrimEnd();
+        return text.Length < CharsMax ? text.ToString().TrimEnd() : text.ToString(0, char.IsHighSurrogate(text[CharsMax - 1]) ? CharsMax - 1 : CharsMax) + "...";
     }
 
     private static void Append(StringBuilder text, InternalRaftRequest request)
@@ -87,7 +94,7 @@ internal static class RequestText
 
     private static void Append(StringBuilder text, TxnRequest txn)
     {
-        foreach (Compare compare in txn.Compare)
+        foreach (Compare compare in txn.Compare.TakeWhile(_ => text.Length < CharsMax))
         {
             text.Append(CultureInfo.InvariantCulture, $"compare:<target:{compare.Target} result:{compare.Result} ");
             Bytes(text, "key", compare.Key);
@@ -102,7 +109,7 @@ internal static class RequestText
 
     private static void Append(StringBuilder text, string branch, RepeatedField<RequestOp> operations)
     {
-        foreach (RequestOp operation in operations)
+        foreach (RequestOp operation in operations.TakeWhile(_ => text.Length < CharsMax))
         {
             text.Append(branch).Append(":<");
             switch (operation.RequestCase)
@@ -137,7 +144,7 @@ internal static class RequestText
     private static void Bytes(StringBuilder text, string name, ByteString value)
     {
         if (!value.IsEmpty)
-            text.Append(name).Append(":\"").Append(value.ToStringUtf8()).Append("\" ");
+            text.Append(name).Append(":\"").Append(Key(value)).Append("\" ");
     }
 
     private static void Number(StringBuilder text, string name, long value)

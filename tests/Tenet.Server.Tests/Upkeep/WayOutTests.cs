@@ -96,6 +96,27 @@ public sealed class WayOutTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
+    public void Upkeep_gives_free_pages_back_to_a_log_that_needs_them()
+    {
+        TestMember first = TestMember.Started(configure: static options => Kept(options) with { QuotaBackendBytes = 0 });
+        for (int i = 0; i < 340; i++)
+            first.Put("k", Large);
+        first.RunFor(Second);
+        Compact(first);
+        first.Dispose();
+        first.Disk.CapacityBytes = first.Disk.OccupiedBytes + (50 << 20);
+        using TestMember member = TestMember.Started(first.Disk, static options => Kept(options) with { QuotaBackendBytes = 0 });
+        member.RunFor(3 * Second);
+        member.Put("k", Large);
+        Assert.True(member.Log.Has("upkeep defragments, because the disk needs the free pages of the file"));
+    }
+
+    [Fact]
+    public void A_request_with_long_keys_makes_a_short_log_line() =>
+        Assert.InRange(Telemetry.RequestText.Of(Puts(static _ => Large, 12, "", lease: 0)).Length, 1_000, 9_000);
+
+    [Fact]
     public void A_log_that_must_stay_refuses_writes_before_its_disk_ends()
     {
         using TestMember member = OnDisk(10 << 20, static options => Kept(options) with { MaxWalFiles = 0 });

@@ -50,9 +50,9 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         if (Facts.IsDamaged)
             return [(SpaceSteps.Repair, "The database is damaged, so it is neither compacted nor defragmented. Repair this member first.")];
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsLogKept)
-            return [(SpaceSteps.Raise, "Old log segments stay, because the archive lacks them or `--max-wals` is 0. Mend that, or enlarge the disk.")];
+            return [(SpaceSteps.Raise, "Old log segments stay, because the archive lacks them or `--max-wals` is 0. Fix that, or enlarge the disk.")];
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsExhausted)
-            return [(SpaceSteps.Raise, "Deleting keys would not free the disk. Delete other files, or enlarge the disk.")];
+            return [.. ForExhaustedDisk()];
         long live = limit.Used - limit.History - limit.Parts.Gaps;
         if (Facts.IsCompacting && live < NearBytes)
             return [(null, "A compaction is freeing space. Look again when it has ended.")];
@@ -63,6 +63,16 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
 
         // Nobody is told to delete data that takes little.
         return live < limit.Limit / 4 ? [.. chores, (SpaceSteps.Raise, Phrases.Sentence(Raising()))] : [.. chores, Removal(), (SpaceSteps.Raise, $"Or {Raising()}.")];
+    }
+
+    /// <summary>Space within the file does not help here.</summary>
+    private IEnumerable<(string? Step, string Text)> ForExhaustedDisk()
+    {
+        if (Facts.Disk.IsLogFull)
+            yield return (null, "The log has no space for its next segment, on the disk of `--wal-dir` if that is set.");
+        if (decision.ShrinksFile && decision.FitsCopy())
+            yield return Facts.HasUpkeep ? (null, "Upkeep defragments, which makes the file smaller.") : (SpaceSteps.Defragment, "Defragment the database.");
+        yield return (SpaceSteps.Raise, "Deleting keys does not free the disk by itself. Delete other files, or enlarge the disk.");
     }
 
     private IEnumerable<(string? Step, string Text)> Chores()

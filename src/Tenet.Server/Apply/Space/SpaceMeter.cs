@@ -47,7 +47,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
     public bool IsSettled => Volatile.Read(ref _settledRevision) == data.Store.CompactRevision && data.Store.Prefixes.Whole is { IsCounted: true };
 
     /// <summary>True if a limit is so near that only a tenth of it is left, or a write waits.</summary>
-    public bool IsShort => Fill >= 0.9 || Waits.Length > 0;
+    public bool IsShort => Fill >= 0.9 || Disk.IsExhausted || Waits.Length > 0;
 
     /// <summary>The used share of the nearest limit. It costs less than a decision.</summary>
     public double Fill => Math.Max(

@@ -29,8 +29,12 @@ internal sealed class SpaceReporter(LocalMember member, MemberData data, SpaceMe
 
     private string ShortHistory()
     {
-        if (!data.Compactions.IsLastOfUpkeep || Shortfall() is not var (kept, configured))
+        if (!meter.HasUpkeep || data.Store.CompactRevision <= 0 || Shortfall() is not var (kept, configured))
             return "";
+
+        // Who has compacted before the start is not known.
+        if (!data.Compactions.IsLastOfUpkeep)
+            return data.Compactions.HasClientCompacted(TimeSpan.MaxValue) ? "" : $"History reaches back {kept} instead of {configured}.";
         string reason = data.Compactions.LimitBehind(data.Store.CompactRevision) is { } limit ? $"the {limit} of {member.Options.Name}" : "another member";
         return $"History reaches back {kept} instead of {configured}, because {reason} had no space for more.";
     }

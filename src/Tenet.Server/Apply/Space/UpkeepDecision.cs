@@ -55,6 +55,9 @@ internal sealed class UpkeepDecision
     /// <summary>The defragmentation that upkeep wants; null if none is worth its cost.</summary>
     public DueDefragmentation? Defragmentation => Acts ? Limits.Select(DefragmentationFor).Append(Routine()).MaxBy(static due => due?.Urgency) : null;
 
+    /// <summary>True if a defragmentation would give the disk a good part of its reserve.</summary>
+    public bool ShrinksFile => Facts.FileBytes - CopyBytes > Facts.Disk.Reserve / 4;
+
     private bool Acts => Facts is { HasUpkeep: true, IsDamaged: false };
 
     private long CopyBytes => Facts.Pages.Used - Facts.Pages.Gaps;
@@ -75,6 +78,8 @@ internal sealed class UpkeepDecision
     {
         long gaps = limit.Parts.Gaps;
         string? obstacle = ObstacleOf(FitsCopy());
+        if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsExhausted)
+            return ShrinksFile ? new(Urgency.Blocking, "the disk needs the free pages of the file", obstacle) : null;
         if (limit.Target < limit.Limit)
         {
             bool ends = limit.Excess == 0 && gaps > limit.Limit / 100 && limit.IsRelievedBy(gaps + limit.History);
