@@ -60,6 +60,9 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>True if <see cref="PrepareNextSegment"/> has work to do. Any thread.</summary>
     public bool NeedsNextSegment => !_next.IsReady;
 
+    /// <summary>The commit index that was last saved.</summary>
+    internal ulong CommitIndex => _hardState.Commit;
+
     /// <summary>The used share of the present segment. Any thread.</summary>
     internal double SegmentFill => (double)Volatile.Read(ref _position) / _options.SegmentBytes;
 

@@ -130,8 +130,11 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
             if (snapshot.Index <= _recordedIndex)
                 continue;
             log.SaveSnapshot(snapshot);
-            log.ReleaseLocksTo(snapshot.Index);
             _recordedIndex = snapshot.Index;
+
+            // A start can take its commit index from the database, and then posts none. Until the log has it, a restart needs the older segments.
+            if (log.CommitIndex >= snapshot.Index)
+                log.ReleaseLocksTo(snapshot.Index);
         }
 
         return snapshots.Count > 0;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
@@ -8,6 +9,7 @@ using Tenet.Server.Apply;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.Support;
 using Tenet.State.Apply;
+using Tenet.Wal;
 
 namespace Tenet.Server.Tests.Upkeep;
 
@@ -115,6 +117,29 @@ public sealed class WayOutTests
     [Fact]
     public void A_request_with_long_keys_makes_a_short_log_line() =>
         Assert.InRange(Telemetry.RequestText.Of(Puts(static _ => Large, 12, "", lease: 0)).Length, 1_000, 9_000);
+
+    [Fact]
+    public void No_segment_goes_for_a_snapshot_that_the_log_does_not_show_as_committed()
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest tight = cluster.FollowerOf(cluster.Leader);
+        tight.Stop();
+        tight.WalSegmentBytes = 4_096;
+        tight.Start();
+        cluster.Put(cluster.Leader, "k", Large);
+        cluster.Settle();
+        cluster.PutMany(cluster.Leader, 3);
+        cluster.Settle();
+        cluster.CommitDatabases();
+        cluster.Members.ForEach(static member => member.CutPower(new SeededRandom(1)));
+
+        tight.Disk.CapacityBytes = tight.Disk.OccupiedBytes + (1 << 20);
+        tight.Start();
+        cluster.RunFor(Second);
+        Assert.True(tight.Log.Has("saved snapshot to disk"));
+        tight.CutPower(new SeededRandom(1));
+        Assert.Equal(0UL, Assert.Single(WriteAheadLog.ValidSnapshots(tight.Disk, "/data/member/wal")).Index);
+    }
 
     [Fact]
     public void A_log_that_must_stay_refuses_writes_before_its_disk_ends()
