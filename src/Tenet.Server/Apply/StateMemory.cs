@@ -18,7 +18,6 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     private long _budgetedBytes;
     private long _budgetedHeap = plan.FirstHeapBytes;
     private long _ceiling = plan.StateBytesCeiling;
-    private long? _bytesBeforeCompaction;
     private bool _hasWarned;
 
     public MemoryPlan Plan => plan;
@@ -50,18 +49,7 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     /// True if entries have outrun this member's compaction. The member that admitted them has finished its own, so they will fit here too. Called by the
     /// apply loop before each entry.
     /// </summary>
-    public bool OutrunsCompaction()
-    {
-        long bytes = Bytes;
-        if (bytes <= _ceiling || !store.HasCompactionWork)
-        {
-            _bytesBeforeCompaction = null;
-            return false;
-        }
-
-        _bytesBeforeCompaction ??= bytes;
-        return bytes > _bytesBeforeCompaction + plan.DeletionReserve / 2;
-    }
+    public bool OutrunsCompaction() => Bytes > _ceiling && store.HasCompactionWork && store.History().MemoryBytes > plan.DeletionReserve / 2;
 
     /// <summary>Called by the apply loop after each of its turns, which also follow compactions.</summary>
     public void Update()
