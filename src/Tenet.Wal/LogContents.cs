@@ -121,6 +121,14 @@ internal sealed class LogContents(WalSnapshot from)
             if (Add(record))
                 reader.KeepData();
         }
+
+        // A leader's snapshot replaces the whole log, also a deposed leader's entries beyond it. Until a new entry overwrites those, only their term
+        // shows it. With them, the member would take its log for older than the snapshot, and could vote for a candidate that lacks committed entries.
+        if (Entries is [var first, ..] && first.Term < from.Term && HardState.Commit <= from.Index)
+        {
+            Entries.Clear();
+            LastIndex = from.Index;
+        }
     }
 
     internal static Entry ReadEntry(in Record record)

@@ -46,6 +46,23 @@ public sealed class EntryRangeTests
         Assert.Equal(TestLog.Entries(index + 1, index + 20, term: 2), Read(index + 1, index + 20), Same);
     }
 
+    [Theory]
+    [InlineData(1UL, 40)]
+    [InlineData(2UL, 0)]
+    public void A_restart_has_the_entries_beyond_a_snapshot_only_if_they_can_follow_it(ulong term, int kept)
+    {
+        using (WriteAheadLog log = TestLog.Create(_disk))
+        {
+            log.Save(null, TestLog.Entries(1, 100));
+            log.SaveSnapshot(TestLog.Snapshot(60, term));
+            log.Save(new HardState { Term = term, Commit = 60 }, []);
+        }
+
+        WalRecovery found = TestLog.Open(_disk, TestLog.Snapshot(60, term));
+        using WriteAheadLog reopened = found.Log;
+        Assert.Equal((kept, 60 + (ulong)kept), (found.Entries.Count, reopened.LastIndex));
+    }
+
     private static bool Same(Entry one, Entry other) => one.Index == other.Index && one.Term == other.Term && one.Data.Span.SequenceEqual(other.Data.Span);
 
     private List<Entry>? Read(ulong first, ulong last) =>
