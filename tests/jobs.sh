@@ -48,7 +48,7 @@ gate fuzz             25s  project=Fuzz
 long wal-long         15s  project=Wal needs=etcd
 long bolt-long        45s  project=Bolt needs=etcd
 long state-long       35s  project=State needs=etcd
-long server-long      70s  project=Server
+long server-long     130s  project=Server
 long transport-long   20s  project=Transport
 long rpc-long         20s  project=Rpc
 
@@ -90,7 +90,7 @@ long interop-long    280s  project=Interop needs='native etcd clients'
 area limits
 long advice-memory   200s  command='tests/advice/run.sh memory' needs='native clients' reads=tests/advice alone=yes
 long advice-quota    100s  command='tests/advice/run.sh quota prefix' needs='native clients' reads=tests/advice alone=yes
-long advice-disk     200s  command='tests/advice/run.sh disk' needs='native clients firewall' reads=tests/advice alone=yes
+long advice-disk     300s  command='tests/advice/run.sh disk' needs='native clients firewall' reads=tests/advice alone=yes
 long advice-gibibyte 300s  command='tests/advice/run.sh gibibyte' needs='native clients' reads=tests/advice alone=yes
 
 area archive

@@ -238,28 +238,38 @@ def a_thread_hangs(lab):
     until("the watchdog is not fed", lambda: not unit.is_fed())
 
 
-@story(1)
+@story(3)
 def memory_runs_out(lab):
-    member, = lab.start("--max-txn-ops=5000", "--unsafe-no-fsync")
-    for batch in range(60):
-        member.call("kv/txn", {"success": [{"request_put": {"key": b64(f"{batch}/{number}/" + os.urandom(60).hex())}} for number in range(5000)]}, 30)
-    member.end()
-    member.variables = {"DOTNET_GCHeapHardLimit": f"{24 << 20:x}"}
-    for _ in range(5):
-        member.start()
-        assert member.process.wait(60) == 1
+    """A member refuses what does not fit, so the keys come through a leader with more memory."""
+    leader, member, _ = lab.start("--unsafe-no-fsync", "--snapshot-count=2")
+
+    def overfill(errors=None):
+        member.end()
+        member.variables = {"DOTNET_GCHeapHardLimit": f"{24 << 20:x}"}
+        member.start(errors)
+        until("it serves", member.put)
+        for _ in range(100):
+            leader.call("kv/txn", {"success": [{"request_put": {"key": b64("long/" + os.urandom(2000).hex())}} for _ in range(100)]}, 30)
+        return member.process.wait(60)
+
+    for _ in range(3):
+        assert overfill() == 1
         assert member.log.read_text().splitlines()[-1].startswith("fatal error: out of memory. Raise --memory-limit")
+        member.variables = {}
+        member.start()
+        until("it serves with more memory", member.put)
+        member.call("kv/deleterange", {"key": b64("long/"), "range_end": b64("long0")}, 30)
+        member.call("kv/compaction", {"revision": member.put()["header"]["revision"], "physical": True}, 30)
 
     # Nobody reads its standard error, so not even that line can be written.
     _, full = os.pipe2(os.O_NONBLOCK)
     os.write(full, bytes(1 << 20))
     os.set_blocking(full, True)
     member.flags.append("--log-outputs=stdout")
-    member.start(errors=full)
-    assert member.process.wait(60) == 14
+    assert overfill(errors=full) == 14
     member.variables = {}
     member.start()
-    assert until("it has its keys", lambda: member.count("59/")) == 5000
+    assert until("it has its keys", lambda: member.count("long/")) == 10000
 
 
 def main(name):

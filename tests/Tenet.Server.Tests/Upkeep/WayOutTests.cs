@@ -35,11 +35,11 @@ public sealed class WayOutTests
         while (DataOf(member).Store.KeyCount > 0)
         {
             Task[] deletions = [.. Enumerable.Range(0, parts).Select(part => Delete(member, $"/{part:0000}/"))];
-            member.RunUntil(() =>
+            Array.ForEach(deletions, deletion => member.RunUntil(() =>
             {
                 Assert.InRange(memory.Bytes, 0, memory.Plan.StateBytesCeiling);
-                return deletions.All(static deletion => deletion.IsCompleted);
-            });
+                return deletion.IsCompleted;
+            }));
             if (!deletions.Any(static deletion => (deletion.Exception?.InnerException as RefusalException)?.Error == LimitErrors.CompactFirst))
                 continue;
             refusals++;
