@@ -1,5 +1,6 @@
 using System.Buffers;
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 using Tenet.Foundation.Files;
 
 namespace Tenet.Bolt.Files;
@@ -44,7 +45,7 @@ internal sealed class PagePrefetch(IFile file, int pageSize)
 
     private void ReadUpTo(long to)
     {
-        byte[] piece = ArrayPool<byte>.Shared.Rent((int)Math.Min(to - _to, ReadBytes));
+        byte[] piece = LargeArrays.Create((int)Math.Min(to - _to, ReadBytes), static length => ArrayPool<byte>.Shared.Rent(length));
         try
         {
             while (_to < to && file.Read(piece.AsSpan(0, (int)Math.Min(to - _to, piece.Length)), _to) is var count and > 0)

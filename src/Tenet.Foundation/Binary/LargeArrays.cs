@@ -80,9 +80,12 @@ internal static class LargeArrays
             long allocated = GC.GetTotalAllocatedBytes() + length;
             if (allocated < s_nextCheck)
                 return;
-            long limit = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+            GCMemoryInfo heap = GC.GetGCMemoryInfo();
+            long limit = heap.TotalAvailableMemoryBytes;
             long reserve = Math.Min(limit / 8, ReserveBytesMax);
-            long spare = limit - reserve - GC.GetTotalMemory(forceFullCollection: false) - length;
+
+            // The holes between live objects count against the limit too.
+            long spare = limit - reserve - heap.FragmentedBytes - GC.GetTotalMemory(forceFullCollection: false) - length;
             if (spare < 0)
                 Collect();
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Tenet.Foundation.Binary;
 using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
@@ -66,7 +67,8 @@ internal sealed class RangeFindings : IDisposable
 
     private static void Grow<T>(ref T[] array, int needed, int used)
     {
-        T[] larger = ArrayPool<T>.Shared.Rent(Math.Max(needed, Math.Max(16, (int)Math.Min(used * 2L, Array.MaxLength))));
+        int length = Math.Max(needed, Math.Max(16, (int)Math.Min(used * 2L, Array.MaxLength)));
+        T[] larger = LargeArrays.Create(length, static length => ArrayPool<T>.Shared.Rent(length));
         array.AsSpan(0, used).CopyTo(larger);
         Return(ref array);
         array = larger;

@@ -23,6 +23,9 @@ internal sealed record SpaceFacts
 
     public long FileBytes { get; init; }
 
+    /// <summary>The free pages that the last defragmentation has left. Another would leave them too.</summary>
+    public long FreshFreeBytes { get; init; }
+
     /// <summary>The pages in use.</summary>
     public SpaceParts Pages { get; init; }
 

@@ -23,6 +23,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
     private volatile string? _defragmentationFailure;
     private long _settledRevision = long.MinValue;
     private double _falseGaps;
+    private long _freshFreeBytes;
 
     /// <summary>As last measured.</summary>
     public DiskSpace Disk
@@ -72,6 +73,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
     /// <summary>Gaps that a fresh file seems to have are an error of the estimate. No further defragmentation is spent on them.</summary>
     public void OnDefragmented()
     {
+        Volatile.Write(ref _freshFreeBytes, data.Sizes.Size - data.Backend.NeededBytes);
         SpaceParts fresh = PageParts(default, falseGaps: 0);
         Volatile.Write(ref _falseGaps, (double)fresh.Gaps / Math.Max(1, fresh.Used - fresh.Gaps));
     }
@@ -99,6 +101,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
             QuotaBytes = data.Quota.Bytes,
             CountsFreePages = member.Options.QuotaMode == QuotaMode.File,
             FileBytes = data.Sizes.Size - ExemptPageBytes,
+            FreshFreeBytes = Volatile.Read(ref _freshFreeBytes),
             Pages = PageParts(history, Volatile.Read(ref _falseGaps)),
             Memory = MemoryParts(history),
             MemoryLimit = data.Memory.Plan.StateBytesMax,

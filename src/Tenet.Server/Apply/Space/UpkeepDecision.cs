@@ -56,7 +56,7 @@ internal sealed class UpkeepDecision
     public DueDefragmentation? Defragmentation => Acts ? Limits.Select(DefragmentationFor).Append(Routine()).MaxBy(static due => due?.Urgency) : null;
 
     /// <summary>True if a defragmentation would give the disk a good part of its reserve.</summary>
-    public bool ShrinksFile => Facts.FileBytes - CopyBytes > Facts.Disk.Reserve / 4;
+    public bool ShrinksFile => Facts.FileBytes - Facts.FreshFreeBytes - CopyBytes > Facts.Disk.Reserve / 4;
 
     private bool Acts => Facts is { HasUpkeep: true, IsDamaged: false };
 
@@ -113,7 +113,7 @@ internal sealed class UpkeepDecision
     {
         SpaceParts parts = facts.Pages;
         if (facts.CountsFreePages)
-            parts = parts with { Used = facts.FileBytes, Gaps = parts.Gaps + facts.FileBytes - parts.Used };
+            parts = parts with { Used = facts.FileBytes, Gaps = parts.Gaps + Math.Max(0, facts.FileBytes - facts.FreshFreeBytes - parts.Used) };
         long target = facts.HasAlarm ? facts.QuotaBytes - facts.QuotaBytes / 10 : facts.QuotaBytes;
         return new(SpaceLimits.Quota, facts.QuotaBytes, parts, QuotaLevel) { Target = target, IsFull = parts.Used >= target };
     }
