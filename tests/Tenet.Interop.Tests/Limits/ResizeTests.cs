@@ -46,11 +46,18 @@ public sealed class ResizeTests : IDisposable
         for (int i = 0; i < 1_000; i++)
             await member.PutAsync($"k/{i % 100}/{i}/{new string('k', 100_000)}", 0);
         await ResizeAsync(member, 128, stateMebibytes: 33);
-        await Eventually.TrueAsync("a warning", () => member.Server.Log.Contains("delete keys and compact", StringComparison.Ordinal));
+        await Eventually.TrueAsync("a warning", () => member.Server.Log.Contains("'tenetctl usage' shows what the data takes", StringComparison.Ordinal));
 
         long revision = 0;
-        for (int part = 0; part < 100; part++)
-            revision = (await member.Client.DeleteAsync(new() { Key = Key($"k/{part}/"), RangeEnd = Key($"k/{part}0") })).Value.Header.Revision;
+        for (int part = 0; part < 100;)
+        {
+            var deletion = await member.Client.DeleteAsync(new() { Key = Key($"k/{part}/"), RangeEnd = Key($"k/{part}0") });
+            if (deletion.Text.Contains("compact the history first", StringComparison.Ordinal))
+                Assert.Equal("", (await member.Client.CompactAsync(revision)).Text);
+            else
+                (revision, part) = (deletion.Value.Header.Revision, part + 1);
+        }
+
         Assert.Equal("", (await member.Client.CompactAsync(revision)).Text);
 
         // Such a member collects its garbage once a minute.
