@@ -33,8 +33,8 @@ public sealed class OperatorStoryTests : IDisposable
         await RunAsync($"printf 'a\\0b\\r\\n\\xff' | {_operator} put $'/config/\\xfe odd' && {_operator} put /config/database 'host: db'");
         string[] configuration = await ConfigurationAsync();
 
-        // A client floods one prefix until the alarm.
-        ToolResult flood = await TryAsync($"for i in $(seq 20); do head -c 1000000 /dev/urandom | {_batchJob} put /jobs/results/$i || break; done");
+        // A client floods one prefix until the alarm. Larger values would leave so many free pages that a defragmentation is enough.
+        ToolResult flood = await TryAsync($"for i in $(seq 20); do head -c 255000 /dev/urandom | {_batchJob} put /jobs/results/$i || break; done");
         Assert.Contains("database space exceeded", flood.Errors);
 
         // usage names the prefix, and top the client.
@@ -47,7 +47,7 @@ public sealed class OperatorStoryTests : IDisposable
         // The operator pastes the commands, and types the password.
         string[] commands = [.. usage[usage.IndexOf("DELETE", StringComparison.Ordinal)..].Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1)];
         Assert.DoesNotContain(Password, usage);
-        Assert.EndsWith(" del --prefix /jobs/results/", commands[0]);
+        Assert.EndsWith(" del --in-parts --prefix /jobs/results/", commands[0]);
         await RunAsync(commands[0], input: Password);
         Stopwatch unchanged = Stopwatch.StartNew();
         foreach (string command in commands[1..])
