@@ -31,10 +31,11 @@ public sealed class OperatorStoryTests : IDisposable
     {
         await using ServerProcess member = await StartAsync();
         await RunAsync($"printf 'a\\0b\\r\\n\\xff' | {_operator} put $'/config/\\xfe odd' && {_operator} put /config/database 'host: db'");
+        await RunAsync($"for i in $(seq 5); do {_operator} put /other/$i v; done");
         string[] configuration = await ConfigurationAsync();
 
         // A client floods one prefix until the alarm. Larger values would leave so many free pages that a defragmentation is enough.
-        ToolResult flood = await TryAsync($"for i in $(seq 20); do head -c 255000 /dev/urandom | {_batchJob} put /jobs/results/$i || break; done");
+        ToolResult flood = await TryAsync($"for i in $(seq 50); do head -c 100000 /dev/urandom | {_batchJob} put /jobs/results/$i || break; done");
         Assert.Contains("database space exceeded", flood.Errors);
 
         // usage names the prefix, and top the client.
