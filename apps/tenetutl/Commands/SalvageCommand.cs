@@ -15,6 +15,7 @@ internal static class SalvageCommand
     {
         Command command = new("salvage <data-dir or file> <new snapshot>", "Saves what is readable of a damaged member as a snapshot, and names the lost keys")
         {
+            YieldsAbbreviations = true,
             Description = """
                 Reads the database and the write-ahead log of a stopped member, and changes neither.
                 The snapshot gets only values that are known to be current. Other keys are listed:
