@@ -29,6 +29,8 @@ internal sealed class ChartPlanSource(KubernetesApi api, PlannedMember self, boo
         "To restore it, set the chart's values restore.enabled=true and restore.replaces to its ID. " +
         $"To begin with no data, delete the ConfigMap {MarkName} if there is one, and name an empty archive";
 
+    public string AdviceToRestoreArchive => "follow 'Restore' in the chart's manual, which uses the values restore.enabled and restore.replaces";
+
     private string PlanName => $"{_set}-plan";
 
     private string MarkName => $"{_set}-founded";

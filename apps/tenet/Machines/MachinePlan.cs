@@ -15,6 +15,8 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
 
     public string AdviceAfterLoss => "Mount the members' disks, or run 'tenet init --restore=latest' on one machine";
 
+    public string AdviceToRestoreArchive => $"stop the members, move {options.MemberDirectory} aside on each, and run 'tenet init --restore=latest' on one";
+
     public string AdviceToRestore(string snapshot) =>
         $"run `tenet init --dir {SalvageAdvice.Word(Path.GetFullPath(files[".."]))} --snapshot {snapshot}`";
 

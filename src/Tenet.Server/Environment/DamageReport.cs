@@ -42,7 +42,7 @@ internal sealed record DamageReport
 
     /// <summary>What to do if no other member has the data.</summary>
     public static string AdviceFor(MemberEnvironment environment) => environment.Archive is { } archive
-        ? $"restore it from the archive at {archive.Place}: tenetutl backup restore"
+        ? $"restore it from the archive at {archive.Place}: {environment.Plan?.AdviceToRestoreArchive ?? "tenetutl backup restore"}"
         : "restore it from a snapshot file: tenetutl snapshot restore";
 
     /// <summary>The same, and what to do without a backup.</summary>

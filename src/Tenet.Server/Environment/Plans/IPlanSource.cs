@@ -12,8 +12,11 @@ internal interface IPlanSource
     /// <summary>What a person can do when the cluster is lost: how to restore it, and how to begin anew.</summary>
     string AdviceAfterLoss { get; }
 
-    /// <summary>How a person makes the cluster from a snapshot, whose path is quoted for a shell.</summary>
-    string AdviceToRestore(string snapshot) => $"restore the cluster from {snapshot} as from any snapshot";
+    /// <summary>How a person replaces damaged data from the archive; null if <c>tenetutl</c> does that.</summary>
+    string? AdviceToRestoreArchive => null;
+
+    /// <summary>How a person makes the cluster from a snapshot, whose path is quoted for a shell; null if <c>tenetutl</c> does that.</summary>
+    string? AdviceToRestore(string snapshot) => null;
 
     /// <summary>Gets the plan as it is now. The leader and an empty member ask every second, and a member asks when it stops.</summary>
     Task<ClusterPlan> ReadAsync(CancellationToken cancellation);
