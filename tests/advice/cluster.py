@@ -41,7 +41,7 @@ def puts(pairs, lease=0):
 
 class Member:
     def __init__(self, cluster, number):
-        self.cluster, self.name, self.process, self.channel = cluster, f"n{number}", None, None
+        self.cluster, self.name, self.process, self.channel, self.login = cluster, f"n{number}", None, None, []
         self.port = 2379 + 100 * number
         self.address, self.peer_url = f"127.0.0.1:{self.port}", f"http://127.0.0.1:{self.port + 1}"
         self.volume, self.log = cluster.directory / self.name, cluster.logs / f"{self.name}.log"
@@ -78,6 +78,10 @@ class Member:
                 assert now() < end, f"{self} does not listen"
                 time.sleep(0.02)
         self.channel = grpc.insecure_channel(self.address, [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1), ("grpc.max_receive_message_length", -1)])
+        self.login = []
+        if self.cluster.password:
+            answer = self.call("Auth/Authenticate", pb.AuthenticateRequest(name="root", password=self.cluster.password))
+            self.login = [("token", pb.AuthenticateResponse.FromString(answer).token)]
         self.count(b"probe")
 
     def call(self, method, request):
@@ -87,7 +91,7 @@ class Member:
         while True:
             self.cluster.require_running()
             try:
-                return self.channel.unary_unary("/etcdserverpb." + method)(message, timeout=self.cluster.wait_seconds)
+                return self.channel.unary_unary("/etcdserverpb." + method)(message, timeout=self.cluster.wait_seconds, metadata=self.login)
             except grpc.RpcError as error:
                 code, text = error.code(), error.details()
             if code == grpc.StatusCode.RESOURCE_EXHAUSTED:
@@ -127,7 +131,7 @@ class Cluster:
         assert os.getpid() == 1, "start this through run.sh"
         sh("ip link set lo up")
         self.directory, self.logs, self.upkeep, self.wait_seconds = directory, logs, upkeep, 25
-        self.flags, self.bystanders = ["--upkeep=auto"] if upkeep else [], []
+        self.flags, self.bystanders, self.password = ["--upkeep=auto"] if upkeep else [], [], None
         self.members = [Member(self, number + 1) for number in range(size)]
 
     def start(self, *flags):
@@ -135,6 +139,13 @@ class Cluster:
         self.flags += flags
         for member in self.members:
             member.start()
+        for member in self.members:
+            member.connect()
+
+    def require_logins(self):
+        self.password, tool = "secret", f"tenetctl --endpoints={self.members[0].address}"
+        sh(f"{tool} user add root:{self.password}; {tool} user grant-role root root; {tool} auth enable")
+        os.environ["ETCDCTL_USER"] = f"root:{self.password}"
         for member in self.members:
             member.connect()
 

@@ -48,6 +48,17 @@ def users(name_bytes):
     return step
 
 
+def holders(role):
+    def step(member, number):
+        member.call("Auth/UserAdd", pb.AuthUserAddRequest(name=f"{NAME}{number}", password="secret"))
+        member.call("Auth/UserGrantRole", pb.AuthUserGrantRoleRequest(user=f"{NAME}{number}", role=role))
+    return step
+
+
+def permissions(role, key_bytes):
+    return lambda member, number: member.call("Auth/RoleGrantPermission", pb.AuthRoleGrantPermissionRequest(name=role, perm={"key": noise(key_bytes, number).encode()}))
+
+
 def pour(members, flood, steps):
     """Runs a client at each entry of members, until it is refused or no step is left. Returns the number of accepted steps, and the refusals."""
     left, accepted = itertools.islice(numbers, steps), []

@@ -7,10 +7,10 @@ import signal
 import sys
 
 from cluster import KIB, MIB, Cluster, Full, below, pb, say
-from floods import PREFIX, history, keys, leases, numbers, pour, prefix_of, users
+from floods import PREFIX, history, holders, keys, leases, numbers, permissions, pour, prefix_of, users
 from person import Person, command_in
 
-Limit = collections.namedtuple("Limit", "refusal flags disk_mebibytes bystanders bystander_bytes ext4", defaults=([], 2048, 2000, 0, False))
+Limit = collections.namedtuple("Limit", "refusal flags disk_mebibytes bystanders bystander_bytes ext4 logins", defaults=([], 2048, 2000, 0, False, False))
 MEMORY = Limit("fill the memory limit", ["--memory-limit=64MiB"])
 # Long names of bystanders take more than half, so that small records fill the rest sooner.
 LITTLE_MEMORY = MEMORY._replace(bystander_bytes=2600)
@@ -35,6 +35,8 @@ def start(cluster, limit):
         member.mount(limit.disk_mebibytes, limit.ext4)
     cluster.start(*limit.flags)
     cluster.add_bystanders(limit.bystanders, limit.bystander_bytes)
+    if limit.logins:
+        cluster.require_logins()
 
 
 def fill(members, limit, flood, steps):
@@ -158,6 +160,18 @@ def many_deletions(limit, flood, steps, cluster):
     require_accepted(cluster.members, flood, third)
 
 
+def one_role(limit, flood, steps, cluster):
+    """One entry rewrites a role with all its permissions, or all users of a deleted role."""
+    person = Person(cluster)
+    start(cluster, limit)
+    person.run("tenetctl role add staff")
+    fill(cluster.members * 8, limit, flood, steps)
+    cluster.crash()
+    person.run("tenetctl --command-timeout=1m role delete staff")
+    cluster.crash()
+    assert all(member.takes_writes() for member in cluster.members)
+
+
 def small_follower(flood, steps, cluster):
     """Neither the flood nor the person calls the member with the small disk."""
     *large, small = cluster.members
@@ -194,6 +208,9 @@ story("memory-short-keys", ALL[:2], freed, MEMORY, *SHORT_KEYS)
 story("memory-history", ALL, rewritten, LITTLE_MEMORY, history(500), 500)
 story("memory-leases", ALL, freed, MEMORY, *LEASES)
 story("memory-users", ALL, freed, MEMORY, *LARGE_USERS)
+story("memory-role-users", ALL[:1], one_role, LITTLE_MEMORY, holders("staff"), 20000)
+story("memory-role-permissions", ALL[1:2], one_role, MEMORY, permissions("staff", 60 * KIB), 1000)
+story("memory-logins", SOME, freed, MEMORY._replace(logins=True), *LONG_KEYS)
 story("memory-plain-del", ALL[:2], deleted_at_once, LITTLE_MEMORY, *SHORT_KEYS)
 story("memory-raised", SOME, raised, MEMORY, *LONG_KEYS)
 story("memory-deletions", ALL[2:], many_deletions, LITTLE_MEMORY, *SHORT_KEYS)
@@ -206,6 +223,7 @@ story("quota-short-keys", SOME, freed, QUOTA, *SHORT_KEYS)
 story("quota-history", ALL, rewritten, QUOTA, history(20, 5 * KIB), 200)
 story("quota-leases", ALL, freed, QUOTA._replace(flags=[f"--quota-backend-bytes={MIB}", f"--max-request-bytes={32 * KIB}"], bystanders=200), *LEASES)
 story("quota-users", ALL, freed, QUOTA, *LARGE_USERS)
+story("quota-logins", OTHERS, freed, QUOTA._replace(logins=True), *LARGE_VALUES)
 story("quota-plain-del", ALL[:2], deleted_at_once, QUOTA, *SHORT_KEYS)
 story("quota-raised", OTHERS, raised, QUOTA, *LARGE_VALUES)
 
@@ -218,6 +236,7 @@ story("disk-short-keys", ALL[1:2], freed, DISK, *SHORT_KEYS)
 story("disk-history", ALL, rewritten, DISK, history(20, 5 * KIB), 800)
 story("disk-leases", ALL[:2], freed, DISK._replace(disk_mebibytes=134), *LEASES)
 story("disk-users", ALL, freed, DISK, *LARGE_USERS)
+story("disk-logins", OTHERS, freed, DISK._replace(logins=True), *LARGE_VALUES)
 story("disk-plain-del", ALL[:2], deleted_at_once, DISK, *LONG_KEYS)
 story("disk-raised", ALL[:2], raised, DISK, keys(10, value_bytes=100 * KIB), 2000)
 story("disk-deletions", ALL[2:], many_deletions, DISK, *LONG_KEYS)

@@ -18,6 +18,9 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
 {
     private const int NamedPrefixesMax = 5;
 
+    /// <summary>A member with such a file ignores all flags.</summary>
+    private const string OrInFile = " (or that key in their configuration files)";
+
     private readonly SpaceLimit _limit = LimitOf(space, knowsHistory);
     private readonly SpaceRow? _bulk = BulkOf(space);
 
@@ -115,8 +118,8 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
     {
         string step = _limit.Name switch
         {
-            SpaceLimits.Quota => $"restart the members one by one with a larger quota, such as --quota-backend-bytes={_limit.AdvisedBytes}",
-            SpaceLimits.Memory => $"restart the members one by one with more memory, such as --memory-limit={_limit.AdvisedBytes >> 20}MiB",
+            SpaceLimits.Quota => $"restart the members one by one with a larger quota, such as --quota-backend-bytes={_limit.AdvisedBytes}{OrInFile}",
+            SpaceLimits.Memory => $"restart the members one by one with more memory, such as --memory-limit={_limit.AdvisedBytes >> 20}MiB{OrInFile}",
             _ => $"delete other files or enlarge the disk, by about {ByteCounts.Format(_limit.AdvisedBytes)}",
         };
         string text = $"{(isSecond ? "If that is not enough" : "To keep all data")}, {step}";

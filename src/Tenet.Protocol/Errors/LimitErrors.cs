@@ -18,6 +18,11 @@ internal static class LimitErrors
         StatusCode.ResourceExhausted,
         "etcdserver: the request changes more keys at once than fit into the memory or the disk of this member: delete or write them in parts, as 'tenetctl del --in-parts' does");
 
+    /// <summary>The deletion of a role rewrites all its users at once. Nothing was changed. Changes of single users go on.</summary>
+    public static EtcdError RoleHasTooManyUsers { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: deleting the role changes more users at once than fit into the memory of this member: first delete some of them, or revoke the role from them");
+
     /// <summary>A deleted key takes more space than a live one until it is compacted. Nothing was deleted. Compact, and repeat the deletion.</summary>
     public static EtcdError CompactFirst { get; } = new(
         StatusCode.ResourceExhausted,

@@ -3,6 +3,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
 using Tenet.Server.Apply;
+using Tenet.State.Auth;
 
 namespace Tenet.Server.Requests;
 
@@ -27,8 +28,12 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
 
     private long UsedDiskBytes => data.Backend.Expected.InUse;
 
-    public WriteCost CostOf(InternalRaftRequest request) =>
-        request.Alarm is { Action: AlarmRequest.Types.AlarmAction.Activate } alarm && data.Alarms.All.Count > FreeAlarms ? new(alarm.CalculateSize()) : WriteCost.Of(request, data.Store);
+    public WriteCost CostOf(InternalRaftRequest request) => request switch
+    {
+        { Alarm: { Action: AlarmRequest.Types.AlarmAction.Activate } alarm } when data.Alarms.All.Count > FreeAlarms => new(alarm.CalculateSize()),
+        { AuthRoleDelete.Role: { } role } => new(0, ApplyBytes: AuthMemory.ToDeleteRole(data.Auth.Current, role)),
+        _ => WriteCost.Of(request, data.Store),
+    };
 
     public SpaceVerdict Judge(InternalRaftRequest request, in WriteCost cost)
     {
@@ -36,7 +41,7 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
         if (growth.Refusal is not null)
             return growth;
         if (cost.ApplyBytes > 0 && cost.ApplyBytes > data.Memory.Free)
-            return new(LimitErrors.TooLargeToApply);
+            return new(request.AuthRoleDelete is null ? LimitErrors.TooLargeToApply : LimitErrors.RoleHasTooManyUsers);
         if (cost.DeletedKeys == 0)
             return growth;
         SpaceVerdict deletion = JudgeDeletion(cost);

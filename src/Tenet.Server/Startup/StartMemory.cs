@@ -7,7 +7,7 @@ namespace Tenet.Server.Startup;
 /// <summary>Names the memory limit that a start needs, if it has run out of memory.</summary>
 internal sealed class StartMemory(MemberOptions options, IFileSystem files)
 {
-    /// <summary>A start reads the entries since the last Raft snapshot into memory. Until it has, the most that a member leaves is assumed.</summary>
+    /// <summary>A start reads the entries since the last Raft snapshot into memory. If that fails, the most that a member leaves is assumed.</summary>
     private long _logBytes = options.SnapshotCatchUpBytes;
 
     public RecoveredMember Note(RecoveredMember recovered)
@@ -29,7 +29,8 @@ internal sealed class StartMemory(MemberOptions options, IFileSystem files)
             if (NeededLimit() is not { } limit || MemoryPlan.HeapOf(limit) <= MemoryPlan.ProcessHeapBytes)
                 throw;
             throw new MemberStartException(
-                $"the data of this member does not fit into its memory limit; start it with --memory-limit={limit >> 20}MiB, and give a container at least as much. No data is lost");
+                $"the data of this member does not fit into its memory limit; start it with --memory-limit={limit >> 20}MiB, or with that key in its configuration file. "
+                + "Give a container at least as much. No data is lost");
         }
     }
 

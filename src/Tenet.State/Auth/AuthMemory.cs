@@ -28,6 +28,13 @@ internal static class AuthMemory
     /// <summary>Unknown options are kept, as in etcd. Two bytes of them can become a table of fields.</summary>
     private const int UnknownOptionCopies = 256;
 
+    /// <summary>A changed user takes this again until the next commit, and three copies of its key and record: the encoded one, one in the batch, one in a page.</summary>
+    private const int RewrittenUserBytes = 512;
+
+    /// <summary>The deletion of a role rewrites all its users in one entry.</summary>
+    public static long ToDeleteRole(AuthView view, string role) =>
+        view.Users.Values.Where(user => user.Roles.Contains(role)).Sum(static user => RewrittenUserBytes + 3L * (user.Name.Length + user.CalculateSize()));
+
     public static long Of(AuthView view) => view.Users.Values.Sum(Of) + view.Roles.Values.Sum(static role => Of(role.Record));
 
     public static long Of(User? user)

@@ -64,6 +64,39 @@ public sealed class WayOutTests
         Assert.False(Nearest(member).IsFull);
     }
 
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_role_with_too_many_users_is_deleted_after_some_have_lost_it()
+    {
+        using TestMember member = TestMember.Started(configure: static options => SmallHeap(options) with { MemoryLimit = 3 * MemoryPlan.LimitMin });
+        var auth = member.Member.Auth;
+        member.Run(auth.RoleAdd(new() { Name = "staff" }, member.Call));
+        int users = Fill(LimitErrors.StateIsFull, user =>
+        {
+            member.Run(auth.UserAdd(new() { Name = NameOf(user), Options = new() { NoPassword = true } }, member.Call));
+            member.Run(auth.UserGrantRole(new() { User = NameOf(user), Role = "staff" }, member.Call));
+        });
+        Assert.Equal(LimitErrors.RoleHasTooManyUsers, member.Refused(() => auth.RoleDelete(new() { Role = "staff" }, member.Call)));
+        for (int user = users / 4; user < users; user++)
+            member.Run(auth.UserRevokeRole(new() { Name = NameOf(user), Role = "staff" }, member.Call));
+        member.Run(auth.RoleDelete(new() { Role = "staff" }, member.Call));
+        Assert.Empty(member.Run(auth.UserGet(new() { Name = NameOf(0) }, member.Call)).Roles);
+
+        static string NameOf(int user) => $"{user,30_000}";
+    }
+
+    [Fact]
+    public void A_write_that_no_chore_makes_space_for_is_named()
+    {
+        using TestMember member = TestMember.Started(configure: static options => options with { QuotaBackendBytes = QuotaBytes });
+        Fill(EtcdErrors.NoSpace, key =>
+        {
+            member.RunFor(Second);
+            member.Put($"{key}", new string('v', QuotaBytes / 5 * 3));
+        });
+        Assert.EndsWith("For a larger write, raise `--quota-backend-bytes` on all members.", Nearest(member).Summary, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(5_000, 1, 0, 0)]
     [InlineData(2_000, 2, 0, 0)]

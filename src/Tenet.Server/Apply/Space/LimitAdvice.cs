@@ -1,3 +1,4 @@
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
@@ -22,12 +23,13 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
 
     private bool HasGaps => limit.Parts.Gaps + (CountsFile ? limit.History : 0) > limit.Limit / 20;
 
+    /// <summary>One large write can raise the alarm far below the quota.</summary>
+    private bool IsAlarmed => Facts.HasOwnAlarm && limit.Name == SpaceLimits.Quota;
+
     public SpaceLimit ToMessage()
     {
-        // One large write can raise the alarm far below the quota.
         bool isNear = limit.IsFull || limit.Used >= NearBytes;
-        bool isAlarmed = Facts.HasOwnAlarm && limit.Name == SpaceLimits.Quota;
-        (string? Step, string Text)[] advice = isNear || isAlarmed ? Advice() : [];
+        (string? Step, string Text)[] advice = isNear || IsAlarmed ? Advice() : [];
         return new()
         {
             Name = limit.Name,
@@ -59,11 +61,16 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         (string? Step, string Text)[] chores = [.. Facts.HasUpkeep ? ChoresOfUpkeep() : Chores()];
         long left = live + (CanDefragment ? 0 : limit.Parts.Gaps);
         if (left < NearBytes && (!limit.IsFull || chores.Length > 0))
-            return chores;
+            return [.. chores, .. ForLargeWrites(limit.Limit - left)];
 
         // Nobody is told to delete data that takes little.
         return live < limit.Limit / 4 ? [.. chores, (SpaceSteps.Raise, Phrases.Sentence(Raising()))] : [.. chores, Removal(), (SpaceSteps.Raise, $"Or {Raising()}.")];
     }
+
+    /// <summary>In a small quota, the write that has raised the alarm may not fit after the chores either.</summary>
+    private (string? Step, string Text)[] ForLargeWrites(long free) => IsAlarmed && free < Facts.WriteBytesMax
+        ? [(null, $"Live data leaves about {ByteCounts.Format(free)}. For a larger write, {Raising()}.")]
+        : [];
 
     /// <summary>Space within the file does not help here.</summary>
     private IEnumerable<(string? Step, string Text)> ForExhaustedDisk()
