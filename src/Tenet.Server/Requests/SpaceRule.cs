@@ -64,7 +64,7 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
     {
         (StateMemory memory, DiskSpace disk) = (data.Memory, meter.Disk);
         if (!data.Quota.Allows(cost.QuotaBytes))
-            return new(EtcdErrors.NoSpace, new(SpaceLimits.Quota));
+            return new(EtcdErrors.NoSpace, new(SpaceLimits.Quota, QuotaBytes: cost.QuotaBytes));
 
         // Kubernetes compacts only after this write, which makes it a step that helps.
         bool helps = AnnouncesCompaction(request.Txn);

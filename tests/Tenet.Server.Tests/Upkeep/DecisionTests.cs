@@ -22,6 +22,16 @@ public sealed class DecisionTests
     });
 
     [Fact]
+    public void Upkeep_makes_space_for_a_write_that_fits_beside_the_live_data() => ForAll(static decision =>
+    {
+        SpaceParts pages = decision.Facts.Pages;
+        long write = Size / 100 * 99 - (pages.Used - pages.History);
+        SpaceFacts facts = decision.Facts with { WriteBytesMax = write, Waits = [new(SpaceLimits.Quota, QuotaBytes: write)] };
+        if (facts is { HasUpkeep: true, HasAlarm: false } && write > 0 && pages.Used + write >= Size)
+            Assert.True(new UpkeepDecision(facts).Frees(SpaceLimits.Quota), facts.ToString());
+    });
+
+    [Fact]
     public void Nothing_is_done_beside_damage_or_without_gain() => ForAll(static decision =>
     {
         SpaceFacts facts = decision.Facts;

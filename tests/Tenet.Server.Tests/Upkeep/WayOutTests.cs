@@ -85,6 +85,20 @@ public sealed class WayOutTests
         static string NameOf(int user) => $"{user,30_000}";
     }
 
+    [Theory]
+    [InlineData(0, 7, 400_000)]
+    [InlineData(5, 2, 350_000)]
+    public void History_within_its_allowance_gives_way_to_a_large_write(int keys, int versions, int bytes)
+    {
+        using TestMember member = TestMember.Started(configure: static options => Kept(options) with { MaxRequestBytes = 500_000 });
+        for (int i = 0; i < keys + versions; i++)
+            member.Put($"{Math.Min(i, keys)}", Large);
+        member.RunFor(3 * Second);
+        Assert.InRange(DataOf(member).Quota.UsedBytes, QuotaBytes - bytes, QuotaBytes);
+        member.Put("large", new string('v', bytes));
+        Assert.False(member.Log.Has("alarm raised"));
+    }
+
     [Fact]
     public void A_write_that_no_chore_makes_space_for_is_named()
     {

@@ -25,6 +25,9 @@ internal sealed record HistoryLimit(string Name, long Limit, SpaceParts Parts, d
     /// <summary>True if a deletion waits. It may need the space of all history.</summary>
     public bool BlocksDeletion { get; init; }
 
+    /// <summary>The largest write that waits. History gives way to it, if live data leaves it the space.</summary>
+    public long AwaitedBytes { get; init; }
+
     public long Used => Parts.Used;
 
     public long History => Parts.History;
@@ -37,6 +40,9 @@ internal sealed record HistoryLimit(string Name, long Limit, SpaceParts Parts, d
     /// <summary>True if history has taken a third of the space that its allowance leaves free.</summary>
     public bool IsUrgent => History - Allowed > (Target - Used) / 2.0;
 
+    /// <summary>Less space would last only for a moment.</summary>
+    private long Margin => Target / 200;
+
     /// <summary>Where live data comes near the level, history still gets a part of what is left.</summary>
     private double Allowed
     {
@@ -47,12 +53,14 @@ internal sealed record HistoryLimit(string Name, long Limit, SpaceParts Parts, d
             long live = Used - History;
             double partOfRest = (Target - live) * Level / 2;
             double least = IsRelievedBy(History) ? 0 : Least * Target;
-            return Math.Max(Math.Max(Level * Target, Held) - live, Math.Max(partOfRest, least));
+            double usual = Math.Max(Math.Max(Level * Target, Held) - live, Math.Max(partOfRest, least));
+            long besideWrite = Target - Margin - live - AwaitedBytes;
+            return AwaitedBytes > 0 && besideWrite >= 0 ? Math.Min(usual, besideWrite) : usual;
         }
     }
 
     /// <summary>True if writes are refused, and freeing so much would end that for more than a moment.</summary>
-    public bool IsRelievedBy(long bytes) => Used >= Target && Used - bytes < Target - Target / 200;
+    public bool IsRelievedBy(long bytes) => Used >= Target && Used - bytes < Target - Margin;
 
     /// <summary>The newest writes stay whatever the excess is. Gets their size, as a share of the history; 0 if writes need the space.</summary>
     /// <param name="writeBytesMax">What one write can take.</param>

@@ -79,7 +79,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
             yield return (null, "The log has no space for its next segment, on the disk of `--wal-dir` if that is set.");
         if (decision.ShrinksFile && decision.FitsCopy())
             yield return Facts.HasUpkeep ? (null, "Upkeep defragments, which makes the file smaller.") : (SpaceSteps.Defragment, "Defragment the database.");
-        yield return (SpaceSteps.Raise, "Deleting keys does not free the disk by itself. Delete other files, or enlarge the disk.");
+        yield return (SpaceSteps.Raise, "Deleting keys does not free the disk by itself. Enlarge the disk, or delete other files, but none of the member or of its archive.");
     }
 
     private IEnumerable<(string? Step, string Text)> Chores()

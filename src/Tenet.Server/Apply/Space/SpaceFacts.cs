@@ -58,5 +58,5 @@ internal sealed record SpaceFacts
 /// <param name="Users">Users and roles.</param>
 internal readonly record struct SpaceParts(long Used, long History = 0, long Gaps = 0, long Leases = 0, long Users = 0);
 
-/// <summary>A kind of write that does not fit a limit.</summary>
-internal readonly record struct SpaceWait(string Limit, bool IsDeletion = false);
+/// <summary>A kind of write that does not fit a limit. One that waits for the quota has its size.</summary>
+internal readonly record struct SpaceWait(string Limit, bool IsDeletion = false, long QuotaBytes = 0);

@@ -63,7 +63,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
         get
         {
             lock (_lock)
-                return [.. _waits.Where(static wait => wait.Value > 0).Select(static wait => wait.Key)];
+                return [.. _waits.Keys];
         }
     }
 
@@ -82,7 +82,11 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
     public void AddWaiting(SpaceWait wait, int writes)
     {
         lock (_lock)
-            _waits[wait] = _waits.GetValueOrDefault(wait) + writes;
+        {
+            _waits.Remove(wait, out int before);
+            if (before + writes > 0)
+                _waits[wait] = before + writes;
+        }
     }
 
     /// <param name="historyBytes">The bytes of old versions and deletions, if the caller has just counted them.</param>

@@ -86,7 +86,7 @@ internal sealed class UpkeepDecision
             return ends ? new(Urgency.Blocking, "that ends the NOSPACE alarm", obstacle) : null;
         }
 
-        bool isAwaited = Facts.Waits.Contains(new SpaceWait(limit.Name));
+        bool isAwaited = Facts.Waits.Any(wait => wait.Limit == limit.Name && !wait.IsDeletion);
         if (gaps < limit.Limit / 20 || (limit.Share < 0.9 && !isAwaited))
             return null;
 
@@ -115,7 +115,8 @@ internal sealed class UpkeepDecision
         if (facts.CountsFreePages)
             parts = parts with { Used = facts.FileBytes, Gaps = parts.Gaps + Math.Max(0, facts.FileBytes - facts.FreshFreeBytes - parts.Used) };
         long target = facts.HasAlarm ? facts.QuotaBytes - facts.QuotaBytes / 10 : facts.QuotaBytes;
-        return new(SpaceLimits.Quota, facts.QuotaBytes, parts, QuotaLevel) { Target = target, IsFull = parts.Used >= target };
+        long awaited = facts.Waits.Select(static wait => wait.QuotaBytes).DefaultIfEmpty().Max();
+        return new(SpaceLimits.Quota, facts.QuotaBytes, parts, QuotaLevel) { Target = target, IsFull = parts.Used >= target, AwaitedBytes = awaited };
     }
 
     /// <summary>A compaction does not shrink the file. So history keeps the pages that it has, unless that keeps writes out.</summary>
