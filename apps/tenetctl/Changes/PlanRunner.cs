@@ -1,3 +1,4 @@
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -63,6 +64,7 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
     {
         { Stop: CallException { Code: StatusCode.PermissionDenied } } => $"This user may not write all of them. {shown.Repetition} as a user who may, or select fewer keys",
         { IsStoppedByFullPrefix: true } => $"{shown.Repetition} once the prefix has space for the result",
+        { Stop: NoSpaceException } => $"'tenetctl usage' says how to get space. {shown.Repetition} for the rest",
         _ => $"{shown.Repetition} for the rest",
     };
 

@@ -31,6 +31,8 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
 
     private bool IsQuota => _limit.Name == SpaceLimits.Quota;
 
+    private bool IsAlarmOfAnother => space.Decision?.AlarmMembers.Any(id => id != space.Header.MemberId) == true;
+
     private string Subject => IsQuota ? "database" : _limit.Name;
 
     /// <summary>Why the largest prefix gets no command that deletes it.</summary>
@@ -63,7 +65,8 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
             remedies.Add(Raising(isSecond));
         if (Removing(isSecond ? "If that is not enough, data must go." : $"Live data fills the {Subject}.") is { } removal)
             remedies.Add(removal);
-        if (space is { HasUpkeep: true, HasNoSpaceAlarm: true } && members > 1 && _limit is { IsFull: false } && _limit.Share() < 0.9)
+        bool hasSpace = !_limit.IsFull && _limit.Share() < 0.9;
+        if (space is { HasUpkeep: true, HasNoSpaceAlarm: true } && members > 1 && (hasSpace || (remedies.Count > 0 && IsAlarmOfAnother)))
             remedies.Add(new("etcd and members without upkeep do not clear their alarms. If one stays although there is space, run:", [Defragmenting, commands.Of("alarm disarm")]));
         return new([.. Findings()], remedies);
     }
@@ -91,6 +94,8 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
             yield return Finding(BytesOf(row), $"{(Risk is null ? "deleting" : "held by")} the {SpaceText.Keys(row.Keys)} with the prefix {SpaceText.Name(row.Name)}");
         if (_limit.Summary.Length > 0)
             yield return _limit.Summary.Replace("`", "", StringComparison.Ordinal);
+        if (Has(SpaceSteps.Compact) && _limit.IsFull)
+            yield return "A compaction keeps the deletions of its own revision. If the last write deleted many keys, write once after these steps, and run usage again.";
         if (space.Decision is null)
             yield return "A larger --quota-backend-bytes on all members gives space too.";
     }

@@ -35,7 +35,8 @@ internal sealed record SnapshotRequest(string File, ulong RevisionBump, ulong Re
         }
         catch (Exception failure) when (Commands.OfflineCommands.IsOfFiles(failure))
         {
-            throw new IOException(failure.Message == SnapshotRestore.HashIsMissing ? "the snapshot has no checksum: it is incomplete, or not from 'snapshot save'" : failure.Message, failure);
+            const string NoChecksum = "the snapshot has no checksum: it is incomplete, or not from 'snapshot save'. 'tenetutl snapshot salvage' makes a snapshot of a member's own database";
+            throw new IOException(failure.Message == SnapshotRestore.HashIsMissing ? NoChecksum : failure.Message, failure);
         }
     }
 }

@@ -43,6 +43,10 @@ internal sealed class SnapshotSalvage(IFileSystem files, SalvageOptions options)
         {
             throw new OfflineException($"{unknown.Message}. To salvage the database without its log, copy it elsewhere first", unknown);
         }
+        catch (IOException failure) when (files.FreeBytes(_work) < CopySpace.WriteReserve)
+        {
+            throw new OfflineException($"{failure.Message}. The disk of {options.Output} is nearly full: write the snapshot to one with space for three times the database", failure);
+        }
         finally
         {
             files.DeleteDirectory(_work);
