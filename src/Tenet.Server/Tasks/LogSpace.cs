@@ -30,7 +30,19 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
 
     private int Segments => WalSegment.Of(environment.Files, options.EffectiveWalDirectory).Count;
 
+    /// <summary>The record of a deletion is smaller than the memory that attaches its key to a lease.</summary>
+    private long ExpiryBytes => Math.Max(0, data.Lessor.MemoryBytes - (long)data.Lessor.Count * Lessor.LeaseBytes);
+
     public void Measure() => _free = environment.Files.FreeBytes(options.EffectiveWalDirectory) ?? long.MaxValue;
+
+    /// <summary>Clients can write before the first purge has ended. The space of the segment that it prepares is not theirs.</summary>
+    public void PublishAtStart()
+    {
+        Measure();
+        long segment = MayPrepare ? environment.WalSegmentBytes : 0;
+        long? free = environment.Files.FreeBytes(options.SnapshotDirectory) is { } bytes ? Math.Max(0, bytes - segment) : null;
+        meter.Disk = meter.Disk.Next(data.Backend.Size, free, hasCopy: false) with { ExpiryBytes = ExpiryBytes };
+    }
 
     /// <summary>Tells the admission and the upkeep what is left after a purge.</summary>
     /// <param name="isFreeing">True if deleted files still take space.</param>
@@ -53,8 +65,7 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
             disk = disk with { IsLogFull = isFull, IsLogShrinking = kept > 0 && segments > kept, IsLogKept = (kept == 0 ? segments : kept) > usual };
         }
 
-        // The record of a deletion is smaller than the memory that attaches its key to a lease.
-        meter.Disk = disk with { ExpiryBytes = Math.Max(0, data.Lessor.MemoryBytes - (long)data.Lessor.Count * Lessor.LeaseBytes) };
+        meter.Disk = disk with { ExpiryBytes = ExpiryBytes };
         if (disk.IsLogShrinking)
             apply.SpaceDemands.TryPost(SpaceDemand.Snapshot);
     }

@@ -45,6 +45,7 @@ internal sealed class MemberTasks
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
         log.RemoveLeftovers();
         LogSpace logSpace = new(member.Options, environment, log, data, space, Archive, inboxes.Apply);
+        logSpace.PublishAtStart();
         PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, logSpace);
         Standby = member.Options.IsStandby ? new(member, environment, state, healing, data.Members, requests.Reads) : null;
         member.Metrics.Registry.Gauge(

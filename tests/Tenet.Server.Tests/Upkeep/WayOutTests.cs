@@ -189,6 +189,21 @@ public sealed class WayOutTests
     }
 
     [Fact]
+    public void The_first_write_after_a_start_is_judged_without_the_space_of_the_next_segment()
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest tight = cluster.FollowerOf(cluster.Leader);
+        cluster.Run(cluster.Leader.Running.Kv.Txn(Puts(static i => $"/{i}{Large}", 10, "", lease: 0), cluster.Call));
+        cluster.Settle();
+        tight.Stop();
+        (tight.WalSegmentBytes, tight.Stalled) = (16 << 20, ["purge"]);
+        tight.Disk.CapacityBytes = tight.Disk.OccupiedBytes + (19 << 20);
+        tight.Start();
+        RefusalException refusal = Assert.Throws<RefusalException>(() => cluster.Run(tight.Running.Kv.DeleteRange(Below("/"), cluster.Call)));
+        Assert.Equal(LimitErrors.TooLargeToApply, refusal.Error);
+    }
+
+    [Fact]
     public void A_log_that_must_stay_refuses_writes_before_its_disk_ends()
     {
         using TestMember member = OnDisk(10 << 20, static options => Kept(options) with { MaxWalFiles = 0 });
