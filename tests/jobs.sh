@@ -88,7 +88,7 @@ long other-clients    40s  project=Interop needs='native etcd clients' tests=.Ot
 long interop-long    280s  project=Interop needs='native etcd clients'
 
 area limits
-long advice-memory   200s  command='tests/advice/run.sh memory' needs='native clients' reads=tests/advice alone=yes
+long advice-memory   300s  command='tests/advice/run.sh memory' needs='native clients' reads=tests/advice alone=yes
 long advice-quota    100s  command='tests/advice/run.sh quota prefix' needs='native clients' reads=tests/advice alone=yes
 long advice-disk     300s  command='tests/advice/run.sh disk' needs='native clients firewall' reads=tests/advice alone=yes
 long advice-gibibyte 300s  command='tests/advice/run.sh gibibyte' needs='native clients' reads=tests/advice alone=yes

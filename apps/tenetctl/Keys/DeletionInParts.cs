@@ -22,6 +22,7 @@ internal sealed class DeletionInParts(Session session, BulkCalls calls, KeySpan 
 
     private readonly DeleteRangeResponse _total = new();
     private int _partKeys = PartKeysMax;
+    private bool _hasCompacted;
 
     /// <returns>The sum of all parts, with the header of the last.</returns>
     /// <exception cref="CommandException">A call failed.</exception>
@@ -32,6 +33,10 @@ internal sealed class DeletionInParts(Session session, BulkCalls calls, KeySpan 
         try
         {
             await DeleteAllAsync(_total.Header.Revision);
+
+            // The last parts alone can keep the member nearly full, and the deletion cannot be undone anyway.
+            if (_hasCompacted)
+                await CompactAsync("The last parts took space too.");
             return _total;
         }
         catch (UndoException refusal)
@@ -90,18 +95,19 @@ internal sealed class DeletionInParts(Session session, BulkCalls calls, KeySpan 
             catch (CallException refusal) when (refusal.Message == LimitErrors.CompactFirst.Message && calls.HasTime(startedAt))
             {
                 _partKeys = Math.Max(1, count / 2);
-                await CompactAsync();
+                await CompactAsync("The member had no space to record the deletion.");
             }
         }
     }
 
-    private async Task CompactAsync()
+    private async Task CompactAsync(string reason)
     {
         long revision = (await calls.CallAsync(KvMethods.Range, new() { Key = range.Key, CountOnly = true })).Header.Revision;
         try
         {
             await calls.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = true });
-            session.Console.Error.Line($"The member had no space to record the deletion. Compacted the history at revision {revision}.");
+            _hasCompacted = true;
+            session.Console.Error.Line($"{reason} Compacted the history at revision {revision}.");
             session.Console.Error.Flush();
         }
         catch (RevisionCompactedException)

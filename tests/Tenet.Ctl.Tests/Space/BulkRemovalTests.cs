@@ -73,6 +73,7 @@ public sealed class BulkRemovalTests : IAsyncLifetime
 
     [Theory]
     [InlineData(true, 0, 0, "Compacted the history at revision 3.")]
+    [InlineData(true, 0, 0, "The last parts took space too. Compacted the history")]
     [InlineData(false, 1, 68, "may not compact the history. Run 'tenetctl compaction --physical now' as root. At least 32 keys were deleted")]
     public async Task It_compacts_when_the_member_asks_for_that(bool mayCompact, int exitCode, long left, string message)
     {
