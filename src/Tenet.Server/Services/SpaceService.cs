@@ -55,7 +55,7 @@ internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, M
         (response.DatabaseBytes, response.DatabaseBytesInUse) = data.Sizes;
         response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
         response.IsQuotaForBytesInUse = options.QuotaMode == QuotaMode.InUse;
-        response.Decision = reporter.Report(prefix.IsEmpty ? response.Total.HistoryBytes : null);
+        response.Decision = reporter.Report(prefix.IsEmpty ? response.Total.LiveBytes : null);
         response.HasUpkeep = options.Upkeep;
         response.Quotas.Add(data.Store.Prefixes.Limited
             .Where(counted => counted.Quota.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(counted.Quota.Prefix.Span))

@@ -18,8 +18,9 @@ public sealed partial class MvccStore
     /// <summary>True if no compaction can free anything before the next write.</summary>
     internal bool IsFullyCompacted => CompactRevision == CurrentRevision && !HasCompactionWork;
 
-    /// <summary>All records but the current versions. Their length is a guess unless the whole store is counted.</summary>
-    internal RecordAmount History()
+    /// <summary>All records but the current versions, also those that a running compaction has yet to delete.</summary>
+    /// <param name="liveBytes">The bytes of the current versions. Without it, the length is a guess unless the whole store is counted.</param>
+    internal RecordAmount History(long? liveBytes = null)
     {
         (long records, long length) = _backend.Records.All().Total;
         KeyIndex index = Volatile.Read(ref _index);
@@ -27,7 +28,8 @@ public sealed partial class MvccStore
         if (old <= 0)
             return default;
         double share = (double)old / records;
-        long oldLength = Prefixes.Whole is { IsCounted: true } live ? length - live.Bytes - live.Keys * Revision.KeyLength : (long)(share * length);
+        long uncounted = (length - liveBytes - (records - old) * Revision.KeyLength) ?? (long)(share * length);
+        long oldLength = Prefixes.Whole is { IsCounted: true } live ? length - live.Bytes - live.Keys * Revision.KeyLength : uncounted;
         long inIndex = index.HistoryBytes + MemoryOfKeys(index, index.KeyCount - index.LiveCount, index.DeletedKeyBytes);
         return new(old, Math.Max(0, oldLength), inIndex + PrunedBytes + (long)(share * _backend.RecordTableBytes));
     }

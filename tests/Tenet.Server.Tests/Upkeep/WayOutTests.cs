@@ -99,6 +99,25 @@ public sealed class WayOutTests
         Assert.False(member.Log.Has("alarm raised"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Deleted_keys_never_look_like_live_ones_while_their_compaction_runs(bool hasUpkeep)
+    {
+        using TestMember member = TestMember.Started(configure: options => Kept(options) with { Upkeep = hasUpkeep, CompactionBatchLimit = 1 });
+        member.Put("bystander", "v");
+        Fill(EtcdErrors.NoSpace, key => member.Put($"/{key}", Large));
+        long revision = member.Run(Delete(member, "/")).Header.Revision;
+        member.Run(member.Member.Kv.Compact(new() { Revision = revision }, member.Call));
+        for (int step = 0; step < 200; step++)
+        {
+            Assert.DoesNotContain(SpaceSteps.DeleteKeys, Nearest(member).Steps);
+            member.RunFor(TimeSpan.FromMilliseconds(5));
+        }
+
+        Assert.False(DataOf(member).Store.HasCompactionWork);
+    }
+
     [Fact]
     public void A_write_that_no_chore_makes_space_for_is_named()
     {

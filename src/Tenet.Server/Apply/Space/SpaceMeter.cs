@@ -89,12 +89,10 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
         }
     }
 
-    /// <param name="historyBytes">The bytes of old versions and deletions, if the caller has just counted them.</param>
-    public UpkeepDecision Decide(long? historyBytes = null)
+    /// <param name="liveBytes">The bytes of the current versions, if the caller has just counted them.</param>
+    public UpkeepDecision Decide(long? liveBytes = null)
     {
-        RecordAmount history = data.Store.IsFullyCompacted ? default : data.Store.History();
-        if (historyBytes is { } counted && history.Records > 0)
-            history = history with { Length = counted + history.Records * Revision.KeyLength };
+        RecordAmount history = data.Store.IsFullyCompacted ? default : data.Store.History(liveBytes);
         return new UpkeepDecision(new SpaceFacts
         {
             HasUpkeep = HasUpkeep,

@@ -12,9 +12,9 @@ internal sealed class SpaceReporter(LocalMember member, MemberData data, SpaceMe
     private const double KeptShare = 0.9;
 
     /// <inheritdoc cref="SpaceMeter.Decide"/>
-    public SpaceDecision Report(long? historyBytes = null)
+    public SpaceDecision Report(long? liveBytes = null)
     {
-        UpkeepDecision decision = meter.Decide(historyBytes);
+        UpkeepDecision decision = meter.Decide(liveBytes);
         return new()
         {
             Limits = { decision.Limits.Select(limit => new LimitAdvice(decision, limit).ToMessage()) },
