@@ -73,6 +73,7 @@ internal static class Launcher
         if (!options.EnablePprof)
             DiagnosticSocket.Remove();
         using (log)
+        using (options.AuditLog)
         {
             Task<int> Run(CancellationToken stop) => MemberProcess.RunAsync(complete(options, log), tracing, log, stop);
             return WindowsService.IsAsked ? await WindowsService.RunAsync(Run) : await Run(CancellationToken.None);
@@ -112,11 +113,13 @@ internal static class Launcher
             StartWarnings.Write(flags, log);
             options = Configuration.Options(flags);
             tracing = Configuration.Tracing(flags);
-            options = options with { Audit = AuditFlags.Open(flags) };
+            if (AuditFlags.Open(flags) is { } audit)
+                options = options with { AuditLog = new(audit, options.Name, log) };
             options = WithMachine(options, flags, log);
         }
         catch (Exception refused) when (refused is FlagsRefusedException or IOException)
         {
+            options?.AuditLog?.Dispose();
             if (refused is FlagsRefusedException { GoesToStandardError: true })
             {
                 Console.Error.WriteLine(refused.Message);

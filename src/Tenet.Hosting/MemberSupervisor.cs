@@ -147,7 +147,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
             long startedAt = Stopwatch.GetTimestamp();
             try
             {
-                return await MemberRun.StartAsync(next, log, _audit, healing.Elapsed, cancellation);
+                return await MemberRun.StartAsync(next, log, options.AuditLog ?? _audit, healing.Elapsed, cancellation);
             }
             catch (MemberStartException waits) when (waits.HealsOnNextStart)
             {

@@ -200,6 +200,9 @@ public sealed record TenetOptions
     /// <summary>The audit log; null for none.</summary>
     internal AuditOptions? Audit { get; init; }
 
+    /// <summary>An audit log that the process has started before the member, and ends after it. It is used in place of <see cref="Audit"/>.</summary>
+    internal AuditLog? AuditLog { get; init; }
+
     /// <summary>Says what the cluster should be; null if the options and an operator do.</summary>
     internal Server.Plans.IPlanSource? Plan { get; init; }
 

@@ -43,7 +43,7 @@ public sealed class Member : IAsyncDisposable
         Kv = new KvService(local, data, requests, tasks.Compaction);
         Watch = new WatchService(local, engine.State, engine.Environment.Completions, data.Watches, requests, audit);
         Lease = new LeaseService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data.Lessor, requests);
-        Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, engine.Environment.Questions, data, requests);
+        Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, engine.Environment.Questions, data, requests, engine.Environment.Audit);
         Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests);
         Maintenance = new MaintenanceService(local, engine.State, engine.Healing, data, requests, tasks.Defragmentation, audit);
         Lock = new LockService(BeginRecipe);

@@ -4,6 +4,8 @@ using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Errors;
+using Tenet.Server.Errors;
 
 namespace Tenet.Server.Audit;
 
@@ -15,6 +17,12 @@ internal sealed class AuditLog : IDisposable
 {
     /// <summary>The outcome of a call whose caller lacks the right to it.</summary>
     public const string Denied = "denied";
+
+    /// <summary>The outcome of what was refused for another reason, and has changed nothing.</summary>
+    public const string Failed = "failed";
+
+    /// <summary>The outcome of a change that may have been applied.</summary>
+    public const string Unknown = "unknown";
 
     /// <summary>The version of the lines (docs/operations/audit.md, fields).</summary>
     private const int FormatVersion = 1;
@@ -67,6 +75,11 @@ internal sealed class AuditLog : IDisposable
         metrics.Gauge("tenet_audit_blocked", "1 while writes to the audit log fail or stall.", () => audit is { IsBlocked: true } ? 1 : 0);
     }
 
+    /// <summary>True if the error is known to mean that nothing has changed.</summary>
+    public static bool ChangesNothing(EtcdError failure) =>
+        failure.Code is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or StatusCode.FailedPrecondition or StatusCode.OutOfRange
+        || failure == EtcdErrors.TooManyRequests || failure == LimitErrors.NotAudited || failure == MemberErrors.ProposalDropped;
+
     /// <summary>Begins a line with the fields that all requests have.</summary>
     public AuditLine Begin(string method, string address, string? certificate, string? user, string outcome)
     {
@@ -87,6 +100,26 @@ internal sealed class AuditLog : IDisposable
         AuditLine line = Begin(method, address, certificate, user: null, Denied);
         line.Text("error"u8, reason);
         Write(line.End(), isRefusal: true);
+    }
+
+    /// <summary>Records how an action has ended. It never waits.</summary>
+    public void Record(AuditedAction action, EtcdError? failure = null)
+    {
+        if (failure is null)
+            Write(LineOf(action, "ok", error: null), isRefusal: false);
+        else
+            Record(action, ChangesNothing(failure) ? Failed : Unknown, failure.Message);
+    }
+
+    /// <summary>Records an action that has not succeeded. Strangers can cause such lines, so all count as refusals.</summary>
+    public void Record(AuditedAction action, string outcome, string error) => Write(LineOf(action, outcome, error), isRefusal: true);
+
+    /// <summary>In strict mode, completes when the line that announces the action has been written.</summary>
+    /// <exception cref="RefusalException">It cannot be written, so the action must not run.</exception>
+    public async Task RecordBeforeAsync(AuditedAction action)
+    {
+        if (Options.IsStrict && !await WriteAsync(LineOf(action, "pending", error: null)))
+            throw LimitErrors.NotAudited.ToException();
     }
 
     /// <summary>Queues a line, or counts it as lost. It never waits.</summary>
@@ -164,6 +197,16 @@ internal sealed class AuditLog : IDisposable
         AuditLine line = AuditLine.Begin(DateTimeOffset.UtcNow);
         line.Text("member"u8, _member);
         return line;
+    }
+
+    private ReadOnlySpan<byte> LineOf(AuditedAction action, string outcome, string? error)
+    {
+        AuditLine line = Begin(action.Method, action.Address, certificate: null, user: null, outcome);
+        line.Json.WriteString("class"u8, "admin"u8);
+        if (error is not null)
+            line.Text("error"u8, error);
+        action.Write(line);
+        return line.End();
     }
 
     private void Mark(string name)

@@ -127,9 +127,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         if (IsDenial(failure, account))
             return Denied;
         bool changes = request is not null && ClassOf(route, request) is AuditClass.Write or AuditClass.Admin;
-        bool isCertain = failure.Code is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.OutOfRange
-            || failure == EtcdErrors.TooManyRequests || failure == LimitErrors.NotAudited || failure == MemberErrors.ProposalDropped;
-        return changes && (!isCertain || account.Written is not null) ? "unknown" : "failed";
+        return changes && (!AuditLog.ChangesNothing(failure) || account.Written is not null) ? AuditLog.Unknown : AuditLog.Failed;
     }
 
     /// <summary>A caller that is no user any more is told that the name was not found.</summary>

@@ -5,6 +5,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Audit;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
@@ -30,9 +31,10 @@ public sealed class ClusterService
     private readonly MemberRequests _requests;
     private readonly ReconfigurationChecks _checks;
     private readonly RemovalTrial _removal;
+    private readonly AuditLog? _audit;
 
     internal ClusterService(
-        LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, PeerQuestions questions, MemberData data, MemberRequests requests)
+        LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, PeerQuestions questions, MemberData data, MemberRequests requests, AuditLog? audit)
     {
         _member = member;
         _state = state;
@@ -43,6 +45,7 @@ public sealed class ClusterService
         _requests = requests;
         _checks = new ReconfigurationChecks(member, peers, _members);
         _removal = new RemovalTrial(member, peers, _members, requests.Proposals);
+        _audit = audit;
     }
 
     /// <summary>Adds a member, which may start afterwards: as a learner, or with a vote at once.</summary>
@@ -221,7 +224,8 @@ public sealed class ClusterService
     internal async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)
     {
         Admission.CheckReadOnly(_member.Options, request: null).ThrowIfRefused();
-        ApplyOutcome result = await _requests.Proposals.SubmitChangeAsync(new ConfChange(null, type, id, change), context);
+        ConfChange proposed = new(null, type, id, change);
+        ApplyOutcome result = await (context is null && _audit is not null ? SubmitAuditedAsync(proposed, _audit) : _requests.Proposals.SubmitChangeAsync(proposed, context));
         if (result.Error is { } refusal)
             throw refusal.ToException();
         _member.Log.Info(
@@ -230,5 +234,44 @@ public sealed class ClusterService
             new LogField("raft-conf-change", "ConfChange" + type),
             new LogField("raft-conf-change-node-id", id));
         return _members.Current.Members;
+    }
+
+    /// <summary>The gate records only the calls of clients. Strict mode holds nothing back here, because a cluster must be able to heal.</summary>
+    private async ValueTask<ApplyOutcome> SubmitAuditedAsync(ConfChange change, AuditLog audit)
+    {
+        ClusterMember? before = _members.Current.Find(change.NodeId);
+        EtcdError? failure = EtcdErrors.RequestCanceled;
+        try
+        {
+            ApplyOutcome result = await _requests.Proposals.SubmitChangeAsync(change, null);
+            failure = result.Error;
+            return result;
+        }
+        catch (RefusalException refusal)
+        {
+            failure = refusal.Error;
+            throw;
+        }
+        finally
+        {
+            audit.Record(ActionOf(change, before), failure);
+        }
+    }
+
+    private AuditedAction ActionOf(ConfChange change, ClusterMember? before)
+    {
+        string method = change.Type switch
+        {
+            ConfChangeType.RemoveNode => "member/remove",
+            ConfChangeType.UpdateNode => "member/update",
+            ConfChangeType.AddNode when before is { IsLearner: true } => "member/promote",
+            _ => "member/add",
+        };
+        ClusterMember? changed = _members.Current.Find(change.NodeId) ?? before;
+        return new AuditedAction(method, changed?.Name ?? "", string.Join(',', changed?.PeerUrls ?? []))
+        {
+            Member = new MemberId(change.NodeId),
+            Detail = change.Type == ConfChangeType.AddLearnerNode ? "learner" : "",
+        };
     }
 }
