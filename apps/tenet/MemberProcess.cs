@@ -9,7 +9,7 @@ using Tenet.State.Apply;
 
 namespace Tenet.App;
 
-/// <summary>Runs a member until a signal, <c>stop</c> or a failure ends it.</summary>
+/// <summary>Runs a member until a signal, <c>stop</c>, a failure or its machine's verdict ends it.</summary>
 internal static class MemberProcess
 {
     /// <summary>Also used for a member that was removed from its cluster, so that a supervisor does not restart it.</summary>
@@ -25,16 +25,55 @@ internal static class MemberProcess
         using TracerProvider? spans = Tracing.Start(tracing, log);
         using StopSignals signals = new();
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);
-        using CancellationTokenSource starting = new();
-        await using CertificateKeeper? certificates = await CertificateKeeper.StartAsync(options, TimeProvider.System, log);
-        if (certificates is { IsSuperseded: true })
+        MachineKeeper? keeper;
+        try
         {
-            log.Fatal("the cluster was restored without this machine, or a standby has taken over: move its data away, and run 'tenet join'", new LogField("data", options.Member.MemberDirectory));
+            keeper = await MachineKeeper.StartAsync(options, TimeProvider.System, log);
+        }
+        catch (IOException problem)
+        {
+            return FailToStart(problem, log);
+        }
+
+        Task<Verdict> ended = keeper?.Ended ?? new TaskCompletionSource<Verdict>().Task;
+        int code;
+        await using (keeper)
+            code = ended.IsCompleted ? Failed : await ServeAsync(options, signals, ended, log);
+        return ended.IsCompleted ? Report(await ended, options, log) : code;
+    }
+
+    private static int Report(Verdict verdict, TenetOptions options, ILog log)
+    {
+        LogField data = new("data", options.Member.MemberDirectory);
+        if (verdict.Standing != Standing.Removed)
+        {
+            log.Fatal(verdict.Reason, data);
             return Failed;
         }
 
+        log.Warn(verdict.Reason, data);
+        return EndAsRemoved();
+    }
+
+    /// <summary>systemd takes an end before this message for a failure, whatever the exit code is.</summary>
+    private static int EndAsRemoved()
+    {
+        ReadyNotification.Send(NoLog.Instance);
+        return Done;
+    }
+
+    private static int FailToStart(Exception problem, ILog log)
+    {
+        log.Warn("failed to start etcd", new LogField("error", problem.Message));
+        log.Fatal("discovery failed", new LogField("error", problem.Message));
+        return Failed;
+    }
+
+    private static async Task<int> ServeAsync(TenetOptions options, StopSignals signals, Task ended, ILog log)
+    {
+        using CancellationTokenSource starting = new();
         Task<TenetMember> start = TenetMember.StartAsync(options, log, starting.Token);
-        if (await Task.WhenAny(start, signals.Received) == signals.Received)
+        if (await Task.WhenAny(start, signals.Received, ended) != start)
             await starting.CancelAsync();
         TenetMember member;
         try
@@ -43,29 +82,31 @@ internal static class MemberProcess
         }
         catch (OperationCanceledException)
         {
-            return StopSignals.ExitCode(await signals.Received);
+            return ended.IsCompleted ? Failed : StopSignals.ExitCode(await signals.Received);
         }
         catch (MemberStartException removed) when (removed.Message == MemberRemovedException.Line)
         {
             log.Warn("server error", new LogField("error", removed.Message));
             log.Warn("data-dir used by this member must be removed", new LogField("data-dir", options.Member.DataDirectory));
-
-            // systemd takes an end before this message for a failure, whatever the exit code is.
-            ReadyNotification.Send(NoLog.Instance);
-            return Done;
+            return EndAsRemoved();
         }
         catch (Exception problem) when (problem is MemberStartException or CorruptionException or UnsupportedEntryException or InvariantException or IOException or UnauthorizedAccessException)
         {
-            log.Warn("failed to start etcd", new LogField("error", problem.Message));
-            log.Fatal("discovery failed", new LogField("error", problem.Message));
-            return Failed;
+            return FailToStart(problem, log);
         }
 
         await using (member)
         {
             ReadyNotification.Send(log);
             using Watchdog? watchdog = Watchdog.Start(Environment.GetEnvironmentVariable, () => member.IsAlive, log);
-            if (await Task.WhenAny(signals.Received, member.Failure) == member.Failure)
+            Task first = await Task.WhenAny(signals.Received, member.Failure, ended);
+            if (first == ended)
+            {
+                FatalExit.SetDeadline(CleanUpSecondsMax);
+                return Failed;
+            }
+
+            if (first == member.Failure)
             {
                 string failure = await member.Failure;
                 if (failure == MemberRemovedException.Line)

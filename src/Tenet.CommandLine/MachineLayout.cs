@@ -15,6 +15,9 @@ internal static class MachineLayout
     public const string Mark = "mark";
     public const string TokenId = "token-id";
     public const string Superseded = "superseded";
+    public const string Removed = "removed";
+    public const string Clone = "clone";
+    public const string Peers = "peers";
     public const string Ca = "ca.crt";
     public const string MemberKey = "member.key";
     public const string PeerCertificate = "peer.crt";

@@ -182,6 +182,12 @@ public sealed class PeerTransport : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };
 
+    void IPeerTransport.Redirect(ulong memberId, IReadOnlyList<string> urls)
+    {
+        if (UsableUrls(urls) is { Count: > 0 } usable)
+            Find(memberId)?.Urls.Update(usable);
+    }
+
     /// <inheritdoc/>
     public void Stop()
     {

@@ -70,6 +70,7 @@ public sealed class Member : IAsyncDisposable
         Changes = new ChangesService(local, data, requests, archive);
         RecordChanges records = new(local, engine.Environment, engine.Healing, data.Members, requests);
         Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
+        Addresses = new MemberAddresses(local, engine.State, engine.Environment.Peers, data.Members, (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
         Pki = new PkiService(local.Clock, data.Auth, records, Machines);
         Quotas = new QuotaService(local, data.Store, requests, records);
         Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads, () => tasks.LeaderWatch.IsLeaderless);
@@ -181,6 +182,8 @@ public sealed class Member : IAsyncDisposable
     internal StatusService Reports { get; }
 
     internal MachineRoll Machines { get; }
+
+    internal MemberAddresses Addresses { get; }
 
     /// <summary>Null if the member has no plan.</summary>
     internal PlanKeeper? Planner { get; }

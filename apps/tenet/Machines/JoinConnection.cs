@@ -10,11 +10,15 @@ using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
 
-/// <summary>The caller's side of <see cref="JoinProtocol"/>. The handshake proves only that the server has its certificate's key, so nothing is sent before a check.</summary>
+/// <summary>The caller's side of <see cref="JoinProtocol"/>. The handshake proves only that the server has its certificate's key, so no secret is sent before a check.</summary>
 internal sealed class JoinConnection(SslStream stream, List<byte[]> shown, JoinGreeting greeting, CancellationToken cancellation)
 {
     /// <summary>True if a member with data runs there.</summary>
     public bool HasData => greeting.HasData;
+
+    public ulong Process => greeting.Process;
+
+    public ShownMachine Shown { get; } = new(shown, greeting.CrossCertificates);
 
     /// <summary>Connects, and lets <paramref name="talk"/> check and ask the server.</summary>
     /// <exception cref="IOException">There is no such server, or no answer in time.</exception>
@@ -54,16 +58,11 @@ internal sealed class JoinConnection(SslStream stream, List<byte[]> shown, JoinG
 
         // Only the pinned certificate is trusted, whatever follows it in the greeting.
         using X509Certificate2 pinned = X509Certificate2.CreateFromPem(greeting.Ca);
-        return PeerProblem(pinned.ExportCertificatePem(), now);
+        return Shown.ProblemWith(pinned.ExportCertificatePem(), now);
     }
 
-    /// <summary>True if the server is a machine of this record, or a later member that its CA has signed.</summary>
-    public bool IsOf(ClusterRecord record, DateTimeOffset now)
-    {
-        using X509Certificate2 leaf = X509CertificateLoader.LoadCertificate(shown[0]);
-        string key = ClusterCa.PinOf(leaf.PublicKey);
-        return record.Machines.Any(machine => machine.Key == key) || PeerProblem(record.Ca.Certificate, now) is null;
-    }
+    /// <inheritdoc cref="ShownMachine.IsOf(ClusterRecord, DateTimeOffset)"/>
+    public bool IsOf(ClusterRecord record, DateTimeOffset now) => Shown.IsOf(record, now);
 
     public async Task<JoinResponse> AskAsync(JoinRequest request)
     {
@@ -85,13 +84,4 @@ internal sealed class JoinConnection(SslStream stream, List<byte[]> shown, JoinG
             return shown.Count > 0;
         },
     };
-
-    /// <summary>Any member may answer, at any address. So it is verified as the peer port verifies a caller: by its CA and its name.</summary>
-    private string? PeerProblem(string ca, DateTimeOffset now)
-    {
-        if (CertificateVerifier.OfPem(ca).OfClient(shown, now) is { IsTrusted: false } verdict)
-            return $"its certificate does not fit the token's CA, or a clock is wrong ({verdict.Problem})";
-        using X509Certificate2 leaf = X509CertificateLoader.LoadCertificate(shown[0]);
-        return leaf.Subject == $"CN={ClusterCa.PeerName}" ? null : "its certificate is not that of a member";
-    }
 }

@@ -8,34 +8,34 @@ using Tenet.Foundation.Logging;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server;
 using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
 
 /// <summary>The member's side of <see cref="JoinProtocol"/>. Without a valid token or a machine's key, a caller gets nothing secret.</summary>
-internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string> settings, Func<Member?> running, ILog log)
+internal sealed class JoinServer(Machine machine, IDictionary<string, string> settings, ILog log)
 {
+    private readonly Recognition _recognition = new(machine, TimeProvider.System, log);
+
     public async Task ServeAsync(Stream connection, string caller, CancellationToken cancellation)
     {
-        ClusterRecord record = files.Record ?? throw new IOException("this machine has no copy of the cluster's record");
+        ClusterRecord record = machine.Files.Record ?? throw new IOException("this machine has no copy of the cluster's record");
         await using SslStream stream = new(connection, leaveInnerStreamOpen: true);
         await stream.AuthenticateAsServerAsync(Options(), cancellation);
-        await JoinProtocol.WriteAsync(stream, new JoinGreeting { Ca = record.Ca.Certificate, HasData = running() is not null }, cancellation);
+        JoinGreeting greeting = new()
+        {
+            Ca = record.Ca.Certificate,
+            HasData = machine.Running is not null,
+            Process = machine.Process,
+            CrossCertificates = { record.Ca.CrossCertificates() },
+        };
+        await JoinProtocol.WriteAsync(stream, greeting, cancellation);
         JoinRequest request = await JoinProtocol.ReadAsync(stream, JoinRequest.Parser, JoinProtocol.ShortBytesMax, cancellation);
-        JoinResponse response = request.TokenId.Length > 0 ? await AdmitAsync(request, caller, cancellation) : Recognize(stream.RemoteCertificate, record);
+        ShownMachine? shown = stream.RemoteCertificate is X509Certificate2 leaf ? new([leaf.RawData], request.CrossCertificates) : null;
+        JoinResponse response = request.TokenId.Length > 0
+            ? await AdmitAsync(request, caller, cancellation)
+            : await _recognition.AnswerAsync(request, shown, caller, record, cancellation);
         await JoinProtocol.WriteAsync(stream, response, cancellation);
-    }
-
-    /// <summary>It needs no quorum, because the caller may be the member that the quorum waits for.</summary>
-    private JoinResponse Recognize(X509Certificate? shown, ClusterRecord record)
-    {
-        string? key = shown is X509Certificate2 certificate ? ClusterCa.PinOf(certificate.PublicKey) : null;
-
-        // The record follows a removal a moment later. A member that still applies its log may not know all members.
-        MachineRoll? roll = running() is { Ready.IsCompleted: true } member ? member.Machines : null;
-        bool isKnown = record.Machines.Any(machine => machine.Key == key && roll?.Counts(machine) != false);
-        return new JoinResponse { Record = isKnown ? record : new ClusterRecord { Revision = record.Revision } };
     }
 
     private bool WouldForceAgain()
@@ -43,7 +43,7 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
         FlagValues values = new() { AreFromFile = true };
         try
         {
-            ConfigurationFile.Read(files[Path.Combine("..", MachineLayout.Configuration)], values);
+            ConfigurationFile.Read(machine.Files[Path.Combine("..", MachineLayout.Configuration)], values);
             return values.Switch("force-new-cluster");
         }
         catch (FlagsRefusedException)
@@ -55,7 +55,7 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
 
     private SslServerAuthenticationOptions Options() => new()
     {
-        ServerCertificateContext = JoinProtocol.PairOf(files),
+        ServerCertificateContext = JoinProtocol.PairOf(machine.Files),
         ApplicationProtocols = [new(JoinProtocol.Name)],
         ClientCertificateRequired = true,
         CertificateChainPolicy = CertificateVerifier.HandshakePolicy(),
@@ -67,14 +67,14 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
 
     private async Task<JoinResponse> AdmitAsync(JoinRequest request, string caller, CancellationToken cancellation)
     {
-        if (running() is not { Ready.IsCompleted: true, Status.Leader: not 0 } member)
+        if (machine.Connected is not { } member)
             return new JoinResponse { Refusal = "this member is starting, or the cluster has no quorum", IsTransient = true };
         if (WouldForceAgain())
             return new JoinResponse { Refusal = "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out" };
         try
         {
             ClusterRecord record = await member.Machines.AdmitAsync(request, cancellation);
-            ByteString keys = ByteString.CopyFrom(await File.ReadAllBytesAsync(files[MachineLayout.ArchiveKeys], cancellation));
+            ByteString keys = ByteString.CopyFrom(await File.ReadAllBytesAsync(machine.Files[MachineLayout.ArchiveKeys], cancellation));
             return new JoinResponse { Record = record, ArchiveKeys = keys, ClusterId = member.Status.ClusterId, Settings = { settings } };
         }
         catch (RefusalException refusal)

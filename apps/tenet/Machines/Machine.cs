@@ -1,5 +1,6 @@
 using Tenet.CommandLine;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Randomness;
 using Tenet.Hosting;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Tenetpb;
@@ -14,7 +15,9 @@ internal sealed class Machine : IMachine
 {
     private readonly MemberOptions _member;
     private readonly Dictionary<string, string> _shared;
+    private readonly Lock _storing = new();
     private volatile Member? _attached;
+    private bool _isClosed;
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
     {
@@ -25,8 +28,9 @@ internal sealed class Machine : IMachine
         if (extraNames.FirstOrDefault(static name => Uri.CheckHostName(name is ['*', '.', .. var domain] ? domain : name) == UriHostNameType.Unknown) is { } wrong)
             throw new FlagsRefusedException($"--pki-extra-names: \"{wrong}\" is no DNS name and no IP address");
         Certificates = new MachineCertificates(Files, _member, extraNames);
-        Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(Files, _shared, () => Running, log).ServeAsync);
+        Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(this, _shared, log).ServeAsync);
         Options = options with { Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
+        Witness = new Witness(this, TimeProvider.System);
     }
 
     /// <summary>The options of its member.</summary>
@@ -38,14 +42,52 @@ internal sealed class Machine : IMachine
 
     public SideProtocol Joining { get; }
 
+    public Witness Witness { get; }
+
+    public News News { get; } = new(TimeProvider.System);
+
+    /// <summary>Tells this process from that of a clone. It is never 0.</summary>
+    public ulong Process { get; } = BitConverter.ToUInt64(SecureRandom.Bytes(sizeof(ulong))) | 1;
+
+    public string PeerUrl => _member.AdvertisePeerUrls[0];
+
     public IMachineSecrets Secrets => Files;
 
     /// <summary>Null while the member starts, or waits for its data.</summary>
     public Member? Running => _attached is { Failure.IsCompleted: false } member ? member : null;
 
+    /// <summary>Null also while it has no leader.</summary>
+    public Member? Connected => Running is { Ready.IsCompleted: true } member && member.Addresses.HasLeader ? member : null;
+
     public bool WasRemoved => _attached?.Failure is { IsCompletedSuccessfully: true, Result: MemberRemovedException.Line };
 
-    public void Attach(Member member) => _attached = member;
+    public void Attach(Member member)
+    {
+        member.Findings.Add(News);
+        _attached = member;
+    }
+
+    /// <summary>Stores a record, unless the copy is newer. Any thread.</summary>
+    /// <returns>The copy.</returns>
+    public ClusterRecord Keep(ClusterRecord record)
+    {
+        lock (_storing)
+        {
+            if (!_isClosed)
+                Files.Store(RecordChanges.Newer(record, Files.Record)!);
+            return Files.Record ?? record;
+        }
+    }
+
+    /// <summary>Stores the verdict that ends the member. It names the copy's revision, so the copy must not change afterwards.</summary>
+    public void Close(Verdict verdict)
+    {
+        lock (_storing)
+        {
+            _isClosed = true;
+            StoredVerdict.Write(Files, verdict);
+        }
+    }
 
     /// <summary>Who this machine is.</summary>
     public RecordedMachine Identity() =>

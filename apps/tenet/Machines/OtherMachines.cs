@@ -1,30 +1,39 @@
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
 
-/// <summary>Asks other machines for their copy of the cluster's record. That needs no quorum and no valid certificate.</summary>
-internal sealed class OtherMachines(PkiDirectory files, TimeProvider clock)
+/// <summary>Asks other machines without a token. That needs no quorum and no valid certificate.</summary>
+internal sealed class OtherMachines(PkiDirectory files, ClusterRecord own, TimeProvider clock)
 {
-    /// <summary>A restore raises the record's revision by this, far more than a machine ever misses. So its record wins, and shows as a restore.</summary>
-    public const ulong RevisionsOfRestore = 1_000_000;
-
     /// <summary>Short by default, because the start of a member waits for machines that are down.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>True if the answer is of a cluster that was restored in place of this machine's.</summary>
-    public static bool Supersedes(ClusterRecord answer, ClusterRecord own) => answer.Ca is null && own.Revision > 0 && answer.Revision > own.Revision + RevisionsOfRestore / 2;
+    /// <summary>Finds out who is at an address, and tells it nothing.</summary>
+    public static Task<Answer?> GreetAsync(string url, TimeSpan timeout, CancellationToken cancellation) =>
+        CallAsync(url, null, timeout, async server => new Answer(url, server.Shown.Key, server.Process, await server.AskAsync(new JoinRequest())), cancellation);
 
-    /// <returns>The newest answer; null if there is none. A record without a CA says that this machine is not in it.</returns>
-    public async Task<ClusterRecord?> AskAsync(IEnumerable<Uri> addresses, ClusterRecord own, CancellationToken cancellation) =>
-        (await Task.WhenAll(addresses.Select(address => AskAsync(address, own, cancellation)))).OfType<ClusterRecord>().MaxBy(static answer => answer.Revision);
-
-    private async Task<ClusterRecord?> AskAsync(Uri address, ClusterRecord own, CancellationToken cancellation)
+    /// <summary>The request has no secret, and goes also to a server that cannot be verified. That may be a former machine with a retired CA.</summary>
+    /// <returns>Null without an authenticated answer.</returns>
+    public Task<Answer?> AskAsync(string url, Func<JoinRequest> request, CancellationToken cancellation)
     {
-        async Task<ClusterRecord?> TalkAsync(JoinConnection server) => server.IsOf(own, clock.GetUtcNow()) ? (await server.AskAsync(new JoinRequest())).Record : null;
+        return CallAsync(url, files, Timeout, TalkAsync, cancellation);
+
+        async Task<Answer?> TalkAsync(JoinConnection server)
+        {
+            JoinResponse response = await server.AskAsync(new JoinRequest(request()) { CrossCertificates = { own.Ca.CrossCertificates() } });
+            Answer answer = new(url, server.Shown.Key, server.Process, response) { IsCurrent = server.IsOf(own, clock.GetUtcNow()) };
+            return answer.IsCurrent || server.Shown.IsOf(own.OldCa, clock.GetUtcNow()) ? answer : null;
+        }
+    }
+
+    private static async Task<Answer?> CallAsync(string url, PkiDirectory? files, TimeSpan timeout, Func<JoinConnection, Task<Answer?>> talk, CancellationToken cancellation)
+    {
         try
         {
-            return await JoinConnection.CallAsync(Outgoing.Direct, address, files, Timeout, TalkAsync, cancellation);
+            bool isValid = Uri.TryCreate(url, UriKind.Absolute, out Uri? address) && address.Scheme == Uri.UriSchemeHttps;
+            return isValid ? await JoinConnection.CallAsync(Outgoing.Direct, address!, files, timeout, talk, cancellation) : null;
         }
         catch (IOException)
         {

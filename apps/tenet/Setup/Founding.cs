@@ -57,16 +57,13 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         if (earlier is not null)
             await Task.WhenAll(Machine.OthersIn(earlier).Select(address => RequireStoppedAsync(address, earlier, cancellation)));
         installation.Draft(earlier?.Machines.FirstOrDefault(static machine => machine.AwaitedUntil == 0)?.Settings ?? (IDictionary<string, string>)FirstSettings);
-        ClusterRecord record = new()
-        {
-            Version = ClusterRecordStore.FormatVersion,
-            Revision = earlier?.Revision + OtherMachines.RevisionsOfRestore ?? 1,
-            Ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now),
-            OldCa = earlier?.OldCa,
-            Quotas = { earlier?.Quotas ?? [] },
-            Tokens = { JoinToken.Create(Machine.Files.Keys, now + JoinToken.DefaultLifetime) },
-        };
-        record.Machines.Add(Machine.Entry(record.Ca));
+        RecordedCa ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now);
+        RecordedSuccession succession = new() { ClusterId = mark.ClusterId, TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ContinuesArchive = restore is { IsFromArchive: true } };
+        ClusterRecord record = earlier is null
+            ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Machines = { Machine.Entry(ca) } }
+            : Successions.After(earlier, Machine.Entry(ca), succession);
+        record.Ca = ca;
+        record.Tokens.Add(JoinToken.Create(Machine.Files.Keys, now + JoinToken.DefaultLifetime));
         Machine.Certificates.Renew(record, now);
         Machine.Files.Store(record);
         Machine.Files.Store(mark);

@@ -56,12 +56,16 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     /// A container repeats its command for years, also while the others are down. For any other token, an equal CA proves nothing: a restored or forced
     /// cluster has it too, and this data would bring the old one back.
     /// </summary>
-    private static async Task<bool> BelongsAsync(PkiDirectory files, JoinToken token, CancellationToken cancellation) => files.Record switch
+    private static async Task<bool> BelongsAsync(PkiDirectory files, JoinToken token, CancellationToken cancellation)
     {
-        { Ca.Key: null } => false,
-        _ when files.Text(MachineLayout.TokenId) == token.Id => true,
-        var own => own is not null && await new OtherMachines(files, TimeProvider.System) { Timeout = AskingTimeout }.AskAsync(token.Addresses, own, cancellation) is { Ca: not null },
-    };
+        if (files.Text(MachineLayout.TokenId) == token.Id && StoredVerdict.Read(files).Standing != Standing.Removed)
+            return true;
+        if (files.Record is not { } own)
+            return false;
+        OtherMachines others = new(files, own, TimeProvider.System) { Timeout = AskingTimeout };
+        Answer?[] answers = await Task.WhenAll(token.Addresses.Select(address => others.AskAsync(address.ToString(), static () => new JoinRequest(), cancellation)));
+        return answers.Where(static answer => answer is { IsCurrent: true }).MaxBy(static answer => answer!.Revision) is { KnowsCaller: true };
+    }
 
     private JoinToken ReadToken(Invocation invocation)
     {

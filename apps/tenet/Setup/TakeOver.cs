@@ -52,6 +52,8 @@ internal sealed class TakeOver
             throw new IOException("this member is no standby: its settings lack --standby");
         if (_restore.IsHalfDone)
             return true;
+        if (_options.Machine is Machine machine && StoredVerdict.Read(machine.Files) is { Standing: not Standing.Member } verdict)
+            throw new IOException(verdict.Reason);
         StandbyNote note = ReadNote();
         if (_restore.OriginIn(MemberDirectory) is { } origin)
         {
@@ -97,18 +99,16 @@ internal sealed class TakeOver
             Say($"These members answer without a quorum, and may have later writes: {urls}.");
     }
 
-    /// <summary>As after a restore, the record's revision tells the former machines not to start. It is stored only when the standby cannot run any more.</summary>
+    /// <summary>As after a restore, the record tells the former machines to stop. It is stored only when the standby cannot run any more.</summary>
     private void Supersede(Machine machine, TimelineOrigin origin)
     {
         using Backend database = Backend.Open(_environment.Files, _restore.Staged.BackendPath, new BackendOptions { ReadOnly = true });
-        ClusterRecord record = RecordChanges.Newer(new ClusterRecordStore(database).Current, machine.Files.Record)?.Clone()
+        ClusterRecord record = RecordChanges.Newer(new ClusterRecordStore(database).Current, machine.Files.Record)
             ?? throw new IOException("this machine has no copy of the cluster's record");
-        record.Revision += OtherMachines.RevisionsOfRestore;
-        record.Tokens.Clear();
-        record.Machines.Clear();
-        record.Machines.Add(machine.Entry(record.Ca));
-        machine.Files.Store(record);
-        machine.Files.Store(new FoundingMark(Convert.ToUInt64(origin.Cluster, 16), ""));
+        RecordedMachine own = machine.Entry(record.Ca);
+        ulong cluster = Convert.ToUInt64(origin.Cluster, 16);
+        machine.Files.Store(Successions.After(record, own, new RecordedSuccession { ClusterId = cluster, TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), StandbyKey = own.Key }));
+        machine.Files.Store(new FoundingMark(cluster, ""));
     }
 
     private void Say(string line)

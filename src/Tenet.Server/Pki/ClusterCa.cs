@@ -19,6 +19,9 @@ internal static class ClusterCa
     private const int NameBytes = 4;
     private const int EarlierPinsMax = 100;
 
+    /// <summary>They must fit into the first messages of the join protocol.</summary>
+    private const int EarlierCrossCertificatesMax = 7;
+
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(3650);
 
     /// <summary>Makes a CA. Each has a name of its own, because revocation lists and some TLS libraries find a CA by its name.</summary>
@@ -34,8 +37,12 @@ internal static class ClusterCa
             CrossCertificate = predecessor?.Open(keys).CrossSign(made.Certificate, now) ?? "",
             Expires = (now + Lifetime).ToUnixTimeSeconds(),
             EarlierPins = { predecessor?.EarlierPins.Prepend(predecessor.Pin).Take(EarlierPinsMax) ?? [] },
+            EarlierCrossCertificates = { predecessor?.CrossCertificates().Take(EarlierCrossCertificatesMax) ?? [] },
         };
     }
+
+    /// <summary>With these, a machine that has missed several changes of the CA can verify this one.</summary>
+    public static IEnumerable<string> CrossCertificates(this RecordedCa ca) => ca.EarlierCrossCertificates.Prepend(ca.CrossCertificate).Where(static one => one.Length > 0);
 
     /// <exception cref="CryptographicException">The keys do not open it.</exception>
     public static Authority Open(this RecordedCa ca, ArchiveKeys keys) => new(ca.Certificate, keys.Open(ca.Key));

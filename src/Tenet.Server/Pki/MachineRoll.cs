@@ -71,7 +71,7 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
         void Keep(ClusterRecord record)
         {
             RequireMember();
-            Put(record, own);
+            Put(record, WithLastMove(own, record));
             if (state.IsLeader)
                 Tidy(record);
         }
@@ -80,13 +80,25 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
     private static bool Is(ClusterMember? listed, RecordedMachine machine) =>
         listed is not null && (listed.PeerUrls.Contains(machine.PeerUrl) || (listed.Name == machine.Name && machine.AwaitedUntil == 0));
 
-    private static void Put(ClusterRecord record, RecordedMachine machine)
+    private void Put(ClusterRecord record, RecordedMachine machine)
     {
         if (record.Machines.Contains(machine))
             return;
-        Drop(record.Machines, other => other.PeerUrl == machine.PeerUrl || (other.Key == machine.Key && (other.Name == machine.Name || other.AwaitedUntil != 0)));
+
+        // A member may move to the address that another has left, before that one has said where it is.
+        bool HasLeft(RecordedMachine other) => machine.AwaitedUntil == 0 && other.Name != machine.Name && data.Members.Current.Members.Any(listed => listed.Name == other.Name);
+        Drop(record.Machines, other => other.PeerUrl == machine.PeerUrl && !HasLeft(other));
+        Drop(record.Machines, other => other.HasKey(machine.Key) && (other.Name == machine.Name || other.AwaitedUntil != 0));
         record.Machines.Add(machine);
+        record.FormerPeerUrls.Remove(machine.PeerUrl);
     }
+
+    private RecordedMachine WithLastMove(RecordedMachine own, ClusterRecord record) => record.MachineWith(own.Key, own.Name) switch
+    {
+        null => own,
+        var was when was.PeerUrl == own.PeerUrl => new(own) { MovedFrom = was.MovedFrom, MovedMillis = was.MovedMillis },
+        var was => new(own) { MovedFrom = was.PeerUrl, MovedMillis = member.Clock.GetUtcNow().ToUnixTimeMilliseconds() },
+    };
 
     private static void Drop<T>(RepeatedField<T> items, Func<T, bool> isOver)
     {

@@ -60,6 +60,12 @@ public interface IPeerTransport
         // A transport that cannot be asked has nothing to show.
     }
 
+    /// <summary>Dials a member at these URLs, up to the next <see cref="Update"/>.</summary>
+    internal void Redirect(ulong memberId, IReadOnlyList<string> urls)
+    {
+        // A transport without addresses finds members by their IDs.
+    }
+
     /// <summary>Ends every connection. Nothing is reported any more.</summary>
     void Stop();
 }

@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using Tenet.CommandLine;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Logging;
+using Tenet.Hosting;
+using Tenet.Server;
+
+namespace Tenet.App.Machines;
+
+/// <summary>Runs what a machine does beside its member, for as long as the process runs. Each duty has its own loop, because each may wait.</summary>
+internal sealed class MachineKeeper : IAsyncDisposable
+{
+    private const string Certificates = "look after the certificates";
+    private const string Questions = "ask the other machines";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly ConcurrentDictionary<string, string?> _problems = new();
+    private readonly Machine _machine;
+    private readonly TimeProvider _clock;
+    private readonly ILog _log;
+    private readonly VerdictKeeper _verdicts;
+    private readonly CertificateKeeper _certificates;
+    private Task _running = Task.CompletedTask;
+    private bool _isListed;
+
+    private MachineKeeper(Machine machine, TimeProvider clock, ILog log)
+    {
+        (_machine, _clock, _log) = (machine, clock, log);
+        _verdicts = new VerdictKeeper(machine, clock, _stopping.Token);
+        _certificates = new CertificateKeeper(machine, clock, log, _stopping.Token);
+    }
+
+    /// <inheritdoc cref="VerdictKeeper.Ended"/>
+    public Task<Verdict> Ended => _verdicts.Ended;
+
+    /// <summary>Gets the verdict, and renews what has run out while the machine was off. A failure does not stop the member's start.</summary>
+    /// <returns>Null if the member has no such machine.</returns>
+    /// <exception cref="IOException">Its peer address is in use.</exception>
+    public static async Task<MachineKeeper?> StartAsync(TenetOptions options, TimeProvider clock, ILog log)
+    {
+        if (options.Machine is not Machine machine)
+            return null;
+
+        // A second process on this very machine must not take itself for a clone, and store that.
+        foreach (EtcdUrl url in options.ListenPeerUrls)
+            MemberRun.RefuseTakenAddress(url, options.SocketReuse);
+        MachineKeeper keeper = new(machine, clock, log);
+        await keeper.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
+        await keeper.TryAsync(Certificates, keeper._certificates.StepAsync);
+        keeper._running = keeper.RunAsync();
+        return keeper;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_machine.WasRemoved)
+            await TryAsync("store the verdict", () => Task.Run(() => _verdicts.End(Verdict.Removed)));
+        _stopping.Dispose();
+    }
+
+    private Task RunAsync() => Task.WhenAll(
+        RepeatAsync(Certificates, KeepCertificatesAsync),
+        RepeatAsync(Questions, _verdicts.AskAbsentAsync),
+        RepeatAsync("ask the machines that have called", _verdicts.AskCallersAsync),
+        RepeatAsync("put this machine's address into the member list", FollowAddressAsync),
+        RepeatAsync("note that this member serves", NoteServiceAsync));
+
+    private async Task RepeatAsync(string duty, Func<Task> step)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, _clock, _stopping.Token);
+            await TryAsync(duty, step);
+        }
+    }
+
+    private async Task TryAsync(string duty, Func<Task> step)
+    {
+        try
+        {
+            if (!Ended.IsCompleted)
+                await step();
+            _problems[duty] = null;
+        }
+        catch (Exception failure)
+        {
+            // All exceptions: the member serves with what it has, and its metrics report certificates that are overdue.
+            if (failure.Message != _problems.GetValueOrDefault(duty) && !_stopping.IsCancellationRequested)
+                _log.Warn($"failed to {duty}; trying again", new LogField("error", failure.Message));
+            _problems[duty] = failure.Message;
+        }
+    }
+
+    private async Task KeepCertificatesAsync()
+    {
+        if (!_machine.Files.Compared.IsCompleted && _machine.Connected is not null)
+        {
+            await _verdicts.AskAllAsync();
+            _machine.Files.NoteCompared();
+        }
+
+        if (!Ended.IsCompleted)
+            await _certificates.StepAsync();
+    }
+
+    /// <summary>Once for each start. So an operator can also run <c>member update</c> first and restart afterwards, as with etcd.</summary>
+    private async Task FollowAddressAsync()
+    {
+        if (_isListed || !_machine.Files.Compared.IsCompleted || _machine.Connected is not { } member)
+            return;
+        if (await member.Addresses.FollowAsync() is { } former)
+            _log.Warn("this machine has moved, and the member list has its new address", new("from", former), new LogField("to", _machine.PeerUrl));
+        WholeFile.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Peers]);
+        _isListed = true;
+    }
+
+    private Task NoteServiceAsync()
+    {
+        if (_machine.Connected is not null)
+            _machine.Witness.Served.Note(_clock.GetUtcNow());
+        return Task.CompletedTask;
+    }
+}

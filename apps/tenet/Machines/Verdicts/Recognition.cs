@@ -1,0 +1,71 @@
+using System.Net;
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Pki;
+
+namespace Tenet.App.Machines;
+
+/// <summary>Answers a machine that shows no token. It needs no quorum, because the caller may be the member that the quorum waits for.</summary>
+internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
+{
+    /// <summary>Half of the time for which the caller waits.</summary>
+    private static readonly TimeSpan CallingBackTimeout = TimeSpan.FromSeconds(1);
+
+    public async Task<JoinResponse> AnswerAsync(JoinRequest request, ShownMachine? shown, string caller, ClusterRecord record, CancellationToken cancellation)
+    {
+        DateTimeOffset now = clock.GetUtcNow();
+        RecordedMachine? known = shown is null ? null : record.MachineWith(shown.Key, request.Machine?.Name);
+        JoinResponse response = new() { Record = known is not null && Counts(known, record) ? record : new ClusterRecord { Revision = record.Revision } };
+
+        // Every caller gets the successions. Without them, a machine of a retired CA could not tell a drill from its own cluster.
+        response.Successions.AddRange(record.Successions.Select(succession => Claim.Own(succession).Sent(now)));
+        if (shown is null || !(shown.IsOf(record, now) || shown.IsOf(record.OldCa, now)))
+            return response;
+        response.Machine = machine.Identity();
+        Claim? claim = request.Claim is null ? null : Claim.Received(request.Claim, now);
+        response.Testimony = claim is null ? Testimony.Unknown : machine.Witness.About(claim, record);
+        if (request.Machine is not { } calling || request.Process == 0 || request.Process == machine.Process)
+            return response;
+
+        bool isOwnKey = known?.Name == response.Machine.Name;
+        if (claim is not null)
+            NoteClaim(claim, request, response, isOwnKey);
+        else if (known is not null && await HasOriginalAsync(known, request, isOwnKey, cancellation))
+            response.Original = NoteClone(known, caller);
+        else if (known?.PeerUrl != calling.PeerUrl)
+            machine.News.Addresses.Note(calling.PeerUrl, calling.Name);
+        return response;
+    }
+
+    /// <summary>The record follows a removal a moment later. A member that still applies its log may not know all members.</summary>
+    private bool Counts(RecordedMachine known, ClusterRecord record) =>
+        machine.Running is not { Ready.IsCompleted: true, Machines: var roll } || roll.Applied?.Revision != record.Revision || roll.Counts(known);
+
+    private void NoteClaim(Claim claim, JoinRequest request, JoinResponse response, bool isOwnKey)
+    {
+        if (claim.IsMove && isOwnKey && response.Testimony == Testimony.Allows)
+            machine.News.MovedTo = request.Machine.PeerUrl;
+        else if (!claim.IsMove && response.Record.Ca is not null && !request.Claim.IsPassedOn)
+            machine.News.Claims.Note(claim.Succession.ClusterId, claim with { IsPassedOn = true });
+    }
+
+    /// <summary>The process at the recorded address is the member. The address that a call comes from says nothing behind NAT.</summary>
+    private async Task<bool> HasOriginalAsync(RecordedMachine known, JoinRequest request, bool isOwnKey, CancellationToken cancellation)
+    {
+        if (isOwnKey)
+            return known.PeerUrl == machine.PeerUrl;
+        if (machine.Running?.Addresses.ConnectedSince(known.Name) is null)
+            return false;
+        Answer? there = await OtherMachines.GreetAsync(known.PeerUrl, CallingBackTimeout, cancellation);
+        return there is not null && known.HasKey(there.Key) && there.Process != request.Process;
+    }
+
+    private string NoteClone(RecordedMachine known, string caller)
+    {
+        string address = IPEndPoint.TryParse(caller, out IPEndPoint? from) ? from.Address.ToString() : caller;
+        if (!machine.News.Clones.All.ContainsKey(address))
+            log.Warn("a clone of a member has called, and is kept out", new("name", known.Name), new LogField("remote-addr", caller));
+        machine.News.Clones.Note(address, known.Name);
+        return known.PeerUrl;
+    }
+}

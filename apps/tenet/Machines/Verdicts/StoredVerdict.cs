@@ -1,0 +1,50 @@
+using System.Globalization;
+using Tenet.CommandLine;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Text;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server;
+
+namespace Tenet.App.Machines;
+
+/// <summary>The file of a verdict (docs/spec/verdict.md). It names the revision of the machine's record, so it ends when a join or a restore brings another.</summary>
+internal static class StoredVerdict
+{
+    private static readonly (string File, Verdict Plain)[] Kinds =
+        [(MachineLayout.Superseded, Verdict.Superseded(null)), (MachineLayout.Clone, Verdict.CloneOf("its address")), (MachineLayout.Removed, Verdict.Removed)];
+
+    public static Verdict Read(PkiDirectory files)
+    {
+        foreach ((string file, Verdict plain) in Kinds)
+        {
+            if (files.Text(file)?.Split('\n') is [var revision, .. var more] && (files.Record is null || revision == RevisionOf(files)))
+                return more is [var reason, var claim, ..] ? plain with { Reason = reason, Claim = ClaimIn(claim) } : plain;
+        }
+
+        // Older versions note a removal by dropping the CA's key.
+        return files.Record is { Ca.Key: null } ? Verdict.Removed : Verdict.Member;
+    }
+
+    public static void Write(PkiDirectory files, Verdict verdict)
+    {
+        foreach ((string file, _) in Kinds.Where(kind => kind.Plain.Standing == verdict.Standing))
+            files.Write(file, $"{RevisionOf(files)}\n{verdict.Reason}\n{TextOf(verdict.Claim)}");
+        foreach ((string file, _) in Kinds.Where(kind => kind.Plain.Standing != verdict.Standing))
+            WholeFile.Delete(OsFileSystem.Instance, files[file]);
+    }
+
+    private static string RevisionOf(PkiDirectory files) => (files.Record?.Revision ?? 0).ToString(CultureInfo.InvariantCulture);
+
+    private static string TextOf(Claim? claim) => claim?.Succession is { } made
+        ? string.Create(CultureInfo.InvariantCulture, $"1 {made.ClusterId:x} {made.TimeMillis} {claim.LocalMillis} {(made.ContinuesArchive ? 1 : 0)} {made.StandbyKey}\n")
+        : "";
+
+    private static Claim? ClaimIn(string line)
+    {
+        if (line.Split(' ') is not ["1", var cluster, var theirs, var ours, var continues, var standby] || !HexId.TryParse(cluster, out ulong id))
+            return null;
+        if (!long.TryParse(theirs, CultureInfo.InvariantCulture, out long time) || !long.TryParse(ours, CultureInfo.InvariantCulture, out long local))
+            return null;
+        return new Claim(new RecordedSuccession { ClusterId = id, TimeMillis = time, ContinuesArchive = continues == "1", StandbyKey = standby }, local);
+    }
+}

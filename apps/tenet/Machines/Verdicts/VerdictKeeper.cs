@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using Tenet.CommandLine;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Pki;
+
+namespace Tenet.App.Machines;
+
+/// <summary>
+/// Chooses whom to ask, and acts on each verdict (docs/spec/verdict.md). A cluster whose members are connected, and that has no former addresses, asks nobody.
+/// Rounds may overlap, so that a dead address delays no news.
+/// </summary>
+internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, CancellationToken cancellation)
+{
+    /// <summary>Former addresses are asked in each round for so long, and then once a minute.</summary>
+    private static readonly TimeSpan ReturnIsLikely = TimeSpan.FromDays(30);
+
+    private readonly Lock _lock = new();
+    private readonly TaskCompletionSource<Verdict> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The addresses that are known to lead to this process.</summary>
+    private readonly ConcurrentDictionary<string, bool> _ownUrls = new();
+
+    private readonly Recent<string, bool> _askedLately = new(clock, TimeSpan.FromMinutes(1));
+    private HashSet<(string Url, long? ConnectedSince)> _connections = [];
+
+    /// <summary>Completes when the member must not run.</summary>
+    public Task<Verdict> Ended => _ended.Task;
+
+    /// <summary>The addresses of <c>--peer</c>.</summary>
+    private string[] Given => machine.Files.Text(MachineLayout.Peers)?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    /// <summary>The stored verdict counts even if the round fails.</summary>
+    public async Task AskAtStartAsync()
+    {
+        try
+        {
+            await AskAsync(All, [], StoredVerdict.Read(machine.Files));
+        }
+        finally
+        {
+            if (StoredVerdict.Read(machine.Files) is { Standing: not Standing.Member } stored)
+                _ended.TrySetResult(stored);
+        }
+    }
+
+    public Task AskAllAsync() => AskAsync(All, [], Verdict.Member);
+
+    public Task AskAbsentAsync() => AskAsync(own => [.. machine.Connected is null ? All(own) : Unsettled(own), .. Former(own)], [], Verdict.Member);
+
+    public Task AskCallersAsync() => AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Claims.All.Values], Verdict.Member);
+
+    /// <summary>The member ends also if the verdict cannot be stored.</summary>
+    public void End(Verdict verdict)
+    {
+        lock (_lock)
+        {
+            if (_ended.TrySetResult(verdict))
+                machine.Close(verdict);
+        }
+    }
+
+    private IEnumerable<string> All(ClusterRecord own) => own.Machines.Select(static other => other.PeerUrl).Concat(Given);
+
+    /// <summary>Each new connection gets one question too. That tells a clone which has started without a network.</summary>
+    private string[] Unsettled(ClusterRecord own)
+    {
+        HashSet<(string Url, long? ConnectedSince)> before = _connections;
+        _connections = [.. own.Machines.Where(static other => other.AwaitedUntil == 0).Select(other => (other.PeerUrl, machine.Running?.Addresses.ConnectedSince(other.Name)))];
+        return [.. _connections.Where(one => one.ConnectedSince is null || !before.Contains(one)).Select(static one => one.Url)];
+    }
+
+    private IEnumerable<string> Former(ClusterRecord own)
+    {
+        IEnumerable<(string Url, long LeftAt)> moved = own.Machines.Where(one => one.PeerUrl == machine.PeerUrl).Select(static one => (one.MovedFrom, one.MovedMillis));
+        long replacedAt = own.Successions.LastOrDefault()?.TimeMillis ?? 0;
+        long recent = (clock.GetUtcNow() - ReturnIsLikely).ToUnixTimeMilliseconds();
+        foreach ((string url, long leftAt) in moved.Concat(own.FormerPeerUrls.Select(url => (url, replacedAt))))
+        {
+            bool isFree = url.Length > 0 && own.Machines.All(other => other.PeerUrl != url);
+            if (!isFree || (leftAt < recent && _askedLately.All.ContainsKey(url)))
+                continue;
+            _askedLately.Note(url, true);
+            yield return url;
+        }
+    }
+
+    private async Task AskAsync(Func<ClusterRecord, IEnumerable<string>> choose, Claim[] heard, Verdict stored)
+    {
+        if (RecordChanges.Newer(machine.Running?.Machines.Applied, machine.Files.Record) is not { Ca: not null } own)
+            return;
+        string[] urls = [.. choose(own).Except(_ownUrls.Keys)];
+        if (urls.Length > 0 || heard.Length > 0 || machine.News.MovedTo is not null)
+            Act(await new Inquiry(machine, own, clock, cancellation).GatherAsync(urls, heard, stored));
+    }
+
+    private void Act(Evidence evidence)
+    {
+        lock (_lock)
+        {
+            if (VerdictRule.Of(evidence) is { Standing: not Standing.Member } verdict)
+                End(verdict);
+            if (Ended.IsCompleted)
+                return;
+            StoredVerdict.Write(machine.Files, Verdict.Member);
+            foreach (Answer rival in evidence.Disputes.Select(static dispute => dispute.Source).OfType<Answer>())
+                machine.News.Rivals.Note(rival.Url, rival.Response.Machine?.Name ?? "");
+            foreach (Answer peer in evidence.Peers.Where(static peer => peer.KnowsCaller))
+                Learn(peer, evidence.Own);
+        }
+    }
+
+    private void Learn(Answer peer, ClusterRecord own)
+    {
+        if (peer.Process == machine.Process)
+            _ownUrls[peer.Url] = true;
+        if (peer.Revision > own.Revision)
+            machine.Keep(peer.Response.Record);
+        if (peer.Response.Machine is not { } there || machine.Files.Record?.MachineWith(peer.Key, there.Name) is not { } known)
+            return;
+        if (machine.Running?.Addresses.Redirect(known.Name, there.PeerUrl) == true)
+            machine.News.Addresses.Note(there.PeerUrl, known.Name);
+    }
+}

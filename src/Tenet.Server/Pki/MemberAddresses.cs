@@ -1,0 +1,56 @@
+using Tenet.Protocol.Errors;
+using Tenet.Raft;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Pki;
+
+/// <summary>Lets the member list follow machines that have moved (docs/spec/verdict.md).</summary>
+internal sealed class MemberAddresses(LocalMember member, EngineState state, IPeerTransport peers, MemberStore members, Func<ConfChangeType, MemberId, byte[], Task> change)
+{
+    /// <summary>A learner never campaigns, so it goes on naming a leader that is lost.</summary>
+    public bool HasLeader => state.IsLeader || peers.ConnectedSince(state.Lead.Value) is not null;
+
+    /// <summary>Since when the member of this name has been connected; null if it is not.</summary>
+    public long? ConnectedSince(string name) => Named(name) is { } listed ? peers.ConnectedSince(listed.Id) : null;
+
+    /// <summary>Dials a member where its machine has answered. The list needs a quorum to change, and a quorum may need that member.</summary>
+    /// <returns>True if the list has another address. Each change of the list ends this, so it must then be repeated.</returns>
+    public bool Redirect(string name, string url)
+    {
+        if (Named(name) is not { } listed)
+            return false;
+        bool hasMoved = !listed.PeerUrls.Contains(url);
+        peers.Redirect(listed.Id, hasMoved ? [url] : listed.PeerUrls);
+        return hasMoved;
+    }
+
+    /// <summary>Puts this member's own peer URLs into the list. It proposes that itself, so the leader may be of any version.</summary>
+    /// <returns>The URL that the list had; null if the list was right.</returns>
+    /// <exception cref="RefusalException">The change is refused.</exception>
+    /// <exception cref="IOException">Another member is listed at the address.</exception>
+    public async Task<string?> FollowAsync()
+    {
+        ClusterView view = members.Current;
+        if (view.Find(member.MemberId) is not { } own || PeerSurvey.IsAtOwnUrls(own, member.Options))
+            return null;
+        IReadOnlyList<string> urls = member.Options.AdvertisePeerUrls;
+        if (view.Members.FirstOrDefault(listed => PeerSurvey.IsAtOwnUrls(listed, member.Options)) is not { } holder)
+        {
+            await UpdateAsync(own, urls);
+            return own.PeerUrls[0];
+        }
+
+        // No two members may have one URL. Machines that have swapped addresses would wait for each other, so each first gives its old one up.
+        string unused = $"https://{new Uri(urls[0]).Host}:{view.Members.Count(listed => listed.Id <= own.Id)}";
+        if (!own.PeerUrls.Contains(unused))
+            await UpdateAsync(own, [unused]);
+        throw new IOException($"the member {holder.Name} is listed at {urls[0]}. Run 'tenet init --host' on it too, or 'tenetctl member remove {holder.HexId}' if it is gone");
+    }
+
+    private ClusterMember? Named(string name) => members.Current.Members.Where(listed => listed.Name == name).ToArray() is [var only] ? only : null;
+
+    private Task UpdateAsync(ClusterMember own, IReadOnlyList<string> urls) =>
+        change(ConfChangeType.UpdateNode, member.MemberId, MemberJson.Write(new ClusterMember(own.Id, [.. urls.Order(StringComparer.Ordinal)], own.IsLearner, "", [])));
+}
