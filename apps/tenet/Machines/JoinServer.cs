@@ -8,6 +8,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Audit;
 using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
@@ -16,6 +17,8 @@ namespace Tenet.App.Machines;
 internal sealed class JoinServer(Machine machine, IDictionary<string, string> settings, ILog log)
 {
     private readonly Recognition _recognition = new(machine, TimeProvider.System, log);
+
+    private AuditLog? Audit => machine.Options.AuditLog;
 
     public async Task ServeAsync(Stream connection, string caller, CancellationToken cancellation)
     {
@@ -33,7 +36,7 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
         JoinRequest request = await JoinProtocol.ReadAsync(stream, JoinRequest.Parser, JoinProtocol.ShortBytesMax, cancellation);
         ShownMachine? shown = stream.RemoteCertificate is X509Certificate2 leaf ? new([leaf.RawData], request.CrossCertificates) : null;
         JoinResponse response = request.TokenId.Length > 0
-            ? await AdmitAsync(request, caller, cancellation)
+            ? await AdmitAsync(request, AuditedAction.Join(request, caller), cancellation)
             : await _recognition.AnswerAsync(request, shown, caller, record, cancellation);
         await JoinProtocol.WriteAsync(stream, response, cancellation);
     }
@@ -65,24 +68,31 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
 #pragma warning restore CA5359
     };
 
-    private async Task<JoinResponse> AdmitAsync(JoinRequest request, string caller, CancellationToken cancellation)
+    private async Task<JoinResponse> AdmitAsync(JoinRequest request, AuditedAction join, CancellationToken cancellation)
     {
         if (machine.Connected is not { } member)
-            return new JoinResponse { Refusal = "this member is starting, or the cluster has no quorum", IsTransient = true };
+            return Refuse(join, AuditLog.Failed, "this member is starting, or the cluster has no quorum", isTransient: true);
         if (WouldForceAgain())
-            return new JoinResponse { Refusal = "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out" };
+            return Refuse(join, AuditLog.Failed, "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out", isTransient: false);
         try
         {
-            ClusterRecord record = await member.Machines.AdmitAsync(request, cancellation);
+            ClusterRecord record = await member.Machines.AdmitAsync(request, () => Audit?.RecordBeforeAsync(join) ?? Task.CompletedTask, cancellation);
+            Audit?.Record(join with { Name = record.Machines.First(admitted => admitted.PeerUrl == request.Machine.PeerUrl).Name });
             ByteString keys = ByteString.CopyFrom(await File.ReadAllBytesAsync(machine.Files[MachineLayout.ArchiveKeys], cancellation));
             return new JoinResponse { Record = record, ArchiveKeys = keys, ClusterId = member.Status.ClusterId, Settings = { settings } };
         }
         catch (RefusalException refusal)
         {
-            log.Warn("refused a machine that wants to join", new("remote-addr", caller), new LogField("error", refusal.Message));
-            member.Engine.Environment.Audit?.Deny(JoinProtocol.Name, caller, null, refusal.Message);
+            log.Warn("refused a machine that wants to join", new("remote-addr", join.Address), new LogField("error", refusal.Message));
             bool isFinal = refusal.Error.Code is StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.InvalidArgument or StatusCode.AlreadyExists;
-            return new JoinResponse { Refusal = refusal.Message, IsTransient = !isFinal };
+            string failed = AuditLog.ChangesNothing(refusal.Error) ? AuditLog.Failed : AuditLog.Unknown;
+            return Refuse(join, isFinal ? AuditLog.Denied : failed, refusal.Message, isTransient: !isFinal);
         }
+    }
+
+    private JoinResponse Refuse(AuditedAction join, string outcome, string reason, bool isTransient)
+    {
+        Audit?.Record(join, outcome, reason);
+        return new JoinResponse { Refusal = reason, IsTransient = isTransient };
     }
 }

@@ -4,6 +4,7 @@ using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
 using Tenet.Server;
+using Tenet.Server.Audit;
 
 namespace Tenet.App.Machines;
 
@@ -113,7 +114,11 @@ internal sealed class MachineKeeper : IAsyncDisposable
         if (_isListed || !_machine.Files.Compared.IsCompleted || _machine.Connected is not { } member)
             return;
         if (await member.Addresses.FollowAsync() is { } former)
+        {
             _log.Warn("this machine has moved, and the member list has its new address", new("from", former), new LogField("to", _machine.PeerUrl));
+            _machine.Options.AuditLog?.Record(AuditedAction.Move(_machine.Options.Name, former, _machine.PeerUrl));
+        }
+
         WholeFile.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Peers]);
         _isListed = true;
     }

@@ -40,11 +40,15 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
 
     /// <summary>Expects a machine that has shown a token. The leader adds it as a learner when it runs.</summary>
     /// <exception cref="RefusalException">It is refused.</exception>
-    public async Task<ClusterRecord> AdmitAsync(JoinRequest request, CancellationToken cancellation)
+    public async Task<ClusterRecord> AdmitAsync(JoinRequest request, Func<Task> announce, CancellationToken cancellation)
     {
         if (request.Machine is not { Name.Length: > 0, Key.Length: > 0 } asked || !Uri.TryCreate(asked.PeerUrl, UriKind.Absolute, out Uri? url) || url.Scheme != "https")
             throw PkiErrors.BadMachine.ToException();
         RecordedMachine machine = new() { Name = asked.Name, PeerUrl = asked.PeerUrl, Key = asked.Key, Standby = asked.Standby, AwaitedUntil = Now + GraceSeconds };
+
+        // Only the holder of a token may make a strict audit log wait for the disk.
+        RequireValid(request, await records.ReadAsync(cancellation));
+        await announce();
         ClusterRecord admitted = await records.ChangeAsync(Admit, cancellation);
         member.Log.Warn("a machine was admitted to the cluster", new("name", machine.Name), new("peer-url", machine.PeerUrl), new LogField("token-id", request.TokenId));
         return admitted;

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Messages;

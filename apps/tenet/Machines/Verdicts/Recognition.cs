@@ -1,6 +1,7 @@
 using System.Net;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Audit;
 using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
@@ -11,11 +12,15 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
     /// <summary>Half of the time for which the caller waits.</summary>
     private static readonly TimeSpan CallingBackTimeout = TimeSpan.FromSeconds(1);
 
+    private readonly Recent<string, bool> _refused = new(clock, TimeSpan.FromMinutes(10));
+
     public async Task<JoinResponse> AnswerAsync(JoinRequest request, ShownMachine? shown, string caller, ClusterRecord record, CancellationToken cancellation)
     {
         DateTimeOffset now = clock.GetUtcNow();
         RecordedMachine? known = shown is null ? null : record.MachineWith(shown.Key, request.Machine?.Name);
         JoinResponse response = new() { Record = known is not null && Counts(known, record) ? record : new ClusterRecord { Revision = record.Revision } };
+        if (shown is not null && response.Record.Ca is null)
+            NoteRefusal(request, caller, "a machine that is not of this cluster has called, and gets no certificates");
 
         // Every caller gets the successions. Without them, a machine of a retired CA could not tell a drill from its own cluster.
         response.Successions.AddRange(record.Successions.Select(succession => Claim.Own(succession).Sent(now)));
@@ -31,11 +36,13 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
         if (claim is not null)
             NoteClaim(claim, request, response, isOwnKey);
         else if (known is not null && await HasOriginalAsync(known, request, isOwnKey, cancellation))
-            response.Original = NoteClone(known, caller);
+            response.Original = NoteClone(known, request, caller);
         else if (known?.PeerUrl != calling.PeerUrl)
             machine.News.Addresses.Note(calling.PeerUrl, calling.Name);
         return response;
     }
+
+    private static string HostOf(string caller) => IPEndPoint.TryParse(caller, out IPEndPoint? from) ? from.Address.ToString() : caller;
 
     /// <summary>The record follows a removal a moment later. A member that still applies its log may not know all members.</summary>
     private bool Counts(RecordedMachine known, ClusterRecord record) =>
@@ -60,12 +67,22 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
         return there is not null && known.HasKey(there.Key) && there.Process != request.Process;
     }
 
-    private string NoteClone(RecordedMachine known, string caller)
+    private string NoteClone(RecordedMachine known, JoinRequest request, string caller)
     {
-        string address = IPEndPoint.TryParse(caller, out IPEndPoint? from) ? from.Address.ToString() : caller;
-        if (!machine.News.Clones.All.ContainsKey(address))
-            log.Warn("a clone of a member has called, and is kept out", new("name", known.Name), new LogField("remote-addr", caller));
-        machine.News.Clones.Note(address, known.Name);
+        NoteRefusal(request, caller, "a clone of a member has called, and is kept out");
+        machine.News.Clones.Note(HostOf(caller), known.Name);
         return known.PeerUrl;
+    }
+
+    /// <summary>systemd starts such a machine again and again, so its calls get one line in ten minutes.</summary>
+    private void NoteRefusal(JoinRequest request, string caller, string reason)
+    {
+        string name = request.Machine?.Name ?? "";
+        string kind = $"{HostOf(caller)} {reason}";
+        if (_refused.All.ContainsKey(kind))
+            return;
+        _refused.Note(kind, true);
+        log.Warn(reason, new("name", name), new LogField("remote-addr", caller));
+        machine.Options.AuditLog?.Record(AuditedAction.Renewal(name, request.Machine?.PeerUrl ?? "") with { Address = caller }, AuditLog.Denied, reason);
     }
 }
