@@ -26,7 +26,7 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
         ClusterRecord record = RecordChanges.Newer(roll?.Applied, files.Record) ?? throw Missing(MachineLayout.Record);
 
         // A member that is removed must not be added again before the record says so too.
-        IEnumerable<RecordedMachine> others = record.Machines.Where(machine => !options.AdvertisePeerUrls.Contains(machine.PeerUrl) && roll?.Counts(machine) != false);
+        IEnumerable<RecordedMachine> others = record.Machines.Where(machine => !IsOwn(machine) && roll?.Counts(machine) != false);
         PlannedMember[] members =
             [new(options.Name, options.AdvertisePeerUrls[0]), .. others.Select(static machine => new PlannedMember(machine.Name, machine.PeerUrl) { IsStandby = machine.Standby })];
         return Task.FromResult(new ClusterPlan(members) { TakesBackRemoved = false });
@@ -41,6 +41,9 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
         files.Store(mark);
         return Task.CompletedTask;
     }
+
+    /// <summary>After a move, the record still has this machine's former address.</summary>
+    private bool IsOwn(RecordedMachine machine) => options.AdvertisePeerUrls.Contains(machine.PeerUrl) || machine.Name == options.Name;
 
     private IOException Missing(string name) => new($"{files[name]} is missing or damaged: run 'tenet join' again");
 }

@@ -34,10 +34,10 @@ internal sealed class MemberAddresses(LocalMember member, EngineState state, IPe
     public async Task<string?> FollowAsync()
     {
         ClusterView view = members.Current;
-        if (view.Find(member.MemberId) is not { } own || PeerSurvey.IsAtOwnUrls(own, member.Options))
+        if (view.Find(member.MemberId) is not { } own || IsHere(own))
             return null;
         IReadOnlyList<string> urls = member.Options.AdvertisePeerUrls;
-        if (view.Members.FirstOrDefault(listed => PeerSurvey.IsAtOwnUrls(listed, member.Options)) is not { } holder)
+        if (view.Members.FirstOrDefault(IsHere) is not { } holder)
         {
             await UpdateAsync(own, urls);
             return own.PeerUrls[0];
@@ -49,6 +49,8 @@ internal sealed class MemberAddresses(LocalMember member, EngineState state, IPe
             await UpdateAsync(own, [unused]);
         throw new IOException($"the member {holder.Name} is listed at {urls[0]}. Run 'tenet init --host' on it too, or 'tenetctl member remove {holder.HexId}' if it is gone");
     }
+
+    private bool IsHere(ClusterMember listed) => listed.PeerUrls.Intersect(member.Options.AdvertisePeerUrls).Any();
 
     private ClusterMember? Named(string name) => members.Current.Members.Where(listed => listed.Name == name).ToArray() is [var only] ? only : null;
 

@@ -125,7 +125,7 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
         (ClusterMember[] others, PeerSurvey peers) = await AskAsync(cancellation);
         bool Keeps(ClusterMember other) => peers.Of(other) is { Process: 0 } peer
             ? peer.RecordVersion >= record.Version
-            : record.Machines.Any(machine => other.PeerUrls.Contains(machine.PeerUrl));
+            : record.Machines.Any(machine => other.PeerUrls.Contains(machine.PeerUrl) || other.Name == machine.Name);
         if (others.FirstOrDefault(other => !Keeps(other)) is { } unable)
             throw PkiErrors.CannotKeepRecord(unable.Name).ToException();
     }

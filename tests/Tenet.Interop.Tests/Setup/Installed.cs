@@ -8,7 +8,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 {
     private readonly Scratch _scratch = new();
 
-    public int Port { get; } = ThreePorts();
+    public int Port { get; set; } = ThreePorts();
 
     public RunningProgram? Member { get; private set; }
 
@@ -57,7 +57,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         _scratch.Dispose();
     }
 
-    private static int ThreePorts()
+    public static int ThreePorts()
     {
         while (true)
         {

@@ -1,0 +1,90 @@
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Setup;
+
+/// <summary>docs/operations/machines.md. A port takes the place of an address.</summary>
+[Trait("Run", "Long")]
+public sealed class MoveTests
+{
+    [Fact]
+    public async Task All_machines_get_new_addresses_and_then_swap_them()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed third = new("n3");
+        Installed[] all = [first, second, third];
+        string token = await first.ServeAsync("init");
+        await Task.WhenAll(second.ServeAsync("join", token), third.ServeAsync("join", token));
+        await first.ControlAsync("put", "a", "1");
+        await MoveAsync([Installed.ThreePorts(), Installed.ThreePorts(), Installed.ThreePorts()]);
+        await MoveAsync([second.Port, third.Port, first.Port]);
+
+        await using Installed fourth = new("n4");
+        await fourth.ServeAsync("join", await third.ControlAsync("token", "create"));
+        Assert.Equal("1", await fourth.ControlAsync("get", "a", "--print-value-only"));
+
+        async Task MoveAsync(int[] ports)
+        {
+            await Task.WhenAll(all.Select(static machine => machine.Member!.KillAsync()));
+            (first.Port, second.Port, third.Port) = (ports[0], ports[1], ports[2]);
+            await Task.WhenAll(all.Select(machine => machine == first ? machine.ServeAsync("init") : machine.ServeAsync("init", "--peer", $"127.0.0.1:{first.Port + 1}")));
+            foreach ((int index, Installed machine) in all.Index())
+                await ShowsAsync(first, $"n{index + 1}, https://127.0.0.1:{machine.Port + 1}, https://127.0.0.1:{machine.Port},", "member", "list");
+        }
+    }
+
+    [Fact]
+    public async Task Of_two_machines_with_one_key_only_one_is_the_member()
+    {
+        await using Installed original = new("n1");
+        await using Installed clone = new("n1");
+        await original.ServeAsync("init");
+        await Eventually.TrueAsync("it has served", () => File.Exists(original["data/member/served"]));
+        await original.Member!.StopAsync();
+        Assert.Equal(0, (await Tool.RunAsync("cp", ["-a", original["."], clone["."]])).ExitCode);
+        File.WriteAllText(clone["tenet.yaml"], File.ReadAllText(clone["tenet.yaml"]).Replace(Path.GetDirectoryName(original["pki"])!, Path.GetDirectoryName(clone["pki"]), StringComparison.Ordinal));
+        await original.ServeAsync("init");
+
+        await IsKeptOutAsync(clone.Start("init"), original);
+        await ShowsAsync(original, "A clone of n1 was started at 127.0.0.1", "status");
+        await original.Member.StopAsync();
+        await IsKeptOutAsync(RunningProgram.Start(Binaries.Built("tenet"), ["--config-file", clone["tenet.yaml"]]), original);
+
+        // As the message says. The original is then the old disk of a machine that has moved.
+        await clone.ServeAsync("init");
+        await ShowsAsync(clone, $"@127.0.0.1:{clone.Port + 1}", "token", "create");
+        await IsKeptOutAsync(original.Start("init"), clone);
+        await clone.ControlAsync("put", "a", "1");
+    }
+
+    [Fact]
+    public async Task A_machine_that_has_missed_three_CAs_comes_back()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed third = new("n3");
+        string token = await first.ServeAsync("init");
+        await Task.WhenAll(second.ServeAsync("join", token), third.ServeAsync("join", token));
+        await ShowsAsync(first, "members: n1, n2, n3", "ca", "status");
+        await third.Member!.StopAsync();
+        for (int change = 0; change < 3; change++)
+        {
+            await first.ControlAsync("ca", "rotate");
+            await first.ControlAsync("ca", "retire", "--force");
+        }
+
+        await third.ServeAsync("init");
+        await ShowsAsync(third, "members: n1, n2, n3", "ca", "status");
+    }
+
+    private static async Task IsKeptOutAsync(RunningProgram clone, Installed member)
+    {
+        Assert.Equal(1, await clone.EndsAsync());
+        Assert.Contains($"a clone of the member that runs at https://127.0.0.1:{member.Port + 1}", clone.Log);
+    }
+
+    private static Task ShowsAsync(Installed machine, string expected, params string[] command) => Eventually.TrueAsync(
+        expected,
+        async complaint => await machine.TryControlAsync(command) is var result && (result.Output.Contains(expected, StringComparison.Ordinal) || complaint.Note($"{result}")),
+        TimeSpan.FromMinutes(1));
+}
