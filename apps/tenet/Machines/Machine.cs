@@ -21,15 +21,15 @@ internal sealed class Machine : IMachine
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
     {
-        _member = options.Member;
         _shared = SharedSettings.Of(flags);
         Files = new PkiDirectory(flags.Text("pki-dir"));
+        _member = options.Member with { ArchiveKeyFile = options.Member.ArchiveKeyFile ?? Files[MachineLayout.ArchiveKeys] };
         string[] extraNames = flags.Text("pki-extra-names").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (extraNames.FirstOrDefault(static name => Uri.CheckHostName(name is ['*', '.', .. var domain] ? domain : name) == UriHostNameType.Unknown) is { } wrong)
             throw new FlagsRefusedException($"--pki-extra-names: \"{wrong}\" is no DNS name and no IP address");
         Certificates = new MachineCertificates(Files, _member, extraNames);
         Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(this, _shared, log).ServeAsync);
-        Options = options with { Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
+        Options = options with { Member = _member, Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
         Witness = new Witness(this, TimeProvider.System);
     }
 

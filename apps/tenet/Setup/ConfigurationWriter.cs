@@ -18,7 +18,7 @@ internal static class ConfigurationWriter
         return $"""
             # The settings of this member; `tenet --help` lists all. Restart the member after a change.
             {string.Join('\n', settings.Select(static setting => $"{setting.Key}: {ValueOf(setting.Key, setting.Value)}"))}
-            {(hasArchive ? "" : "# backup-url: s3://BUCKET/PREFIX\n# ")}backup-key-file: {InPki(MachineLayout.ArchiveKeys)}
+            {(hasArchive ? $"backup-key-file: {InPki(MachineLayout.ArchiveKeys)}" : "# backup-url: s3://BUCKET/PREFIX")}
 
             # The member renews the files in this directory.
             pki-dir: {Quoted(pki)}
@@ -39,7 +39,7 @@ internal static class ConfigurationWriter
             """;
     }
 
-    private static string ValueOf(string name, string value)
+    public static string ValueOf(string name, string value)
     {
         Hosting.Settings.Flag flag = FlagTable.Find(name)!;
         if (new FlagValues().Set(flag, value) is { } problem)
@@ -47,5 +47,5 @@ internal static class ConfigurationWriter
         return flag.Kind is FlagKind.Switch or FlagKind.Integer or FlagKind.Unsigned ? value : Quoted(value);
     }
 
-    private static string Quoted(string text) => $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+    public static string Quoted(string text) => $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 }

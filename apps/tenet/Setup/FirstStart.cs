@@ -17,11 +17,15 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
 
     private IEnumerable<EtcdUrl> ClientUrls => installation.Machine.Options.ListenClientHttpUrls.Concat(installation.Machine.Options.ListenClientUrls);
 
+    private bool HasNewAddress => installation.Machine.Files.Record?.Machines.All(machine => machine.PeerUrl != installation.Machine.PeerUrl) == true;
+
     /// <param name="more">What to print once the member serves.</param>
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync(string more)
     {
         installation.Finish();
+        if (installation.IsConfigured)
+            Print(string.Concat(installation.Changes.Select(static change => $"Changed {change}\n")));
         MemberOptions member = installation.Member;
         if (!OwnAddress.IsOwn(EtcdUrl.Parse(member.AdvertisePeerUrls[0]).Host))
             Warn($"warning: {member.AdvertisePeerUrls[0]} is no address of this machine. Unless NAT leads it here, nobody will reach this member");
@@ -30,7 +34,8 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             settings += $" For tenetctl, set {MachineLayout.Variable} to {flags.Directory}.";
         if (!flags.Starts)
         {
-            Print($"{member.Name} is set up. {settings}\nStart it with '{(installation.Service is null ? "tenet --config-file' and that file" : "systemctl start tenet'")}.\n{more}");
+            string start = installation.Service is null ? "'tenet --config-file' and that file" : $"'systemctl {(SystemdService.IsOutdated ? "restart" : "start")} tenet'";
+            Print($"{member.Name} is set up. {settings}\nStart it with {start}.\n{more}");
             return ExitCode.Success;
         }
 
@@ -49,12 +54,23 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             return await running;
         }
 
+        if (SystemdService.IsOutdated)
+        {
+            Print(SystemdService.HasEnded ? "" : "Restarting tenet.service.\n");
+            SystemdService.Stop();
+        }
+
         SystemdService.Start();
         if (!await BecomesReadyAsync(static () => SystemdService.HasEnded))
-            throw new IOException($"the member does not serve. Repeat this command to wait again. The end of 'journalctl -u tenet' is:\n{SystemdService.LastLines()}");
+            throw new IOException(WhyNotServing());
         Print(serves + more);
         return ExitCode.Success;
     }
+
+    /// <summary>The files are read anew, because the member has written them.</summary>
+    private string WhyNotServing() => StoredVerdict.Read(new PkiDirectory(installation.Machine.Files[""])) is { Standing: not Standing.Member } verdict
+        ? verdict.Reason
+        : $"the member does not serve. Repeat this command to wait again. The end of 'journalctl -u tenet' is:\n{SystemdService.LastLines()}";
 
     private void Print(string text)
     {
@@ -80,8 +96,10 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
                 return true;
             if (waited.Elapsed < reportAt)
                 continue;
-            reportAt += ReportInterval;
             Warn($"waiting: {problem}");
+            if (reportAt == ReportInterval && HasNewAddress)
+                Warn($"If the other machines have new addresses too, run this on each: tenet init --host ITS_ADDRESS --peer {EtcdUrl.Parse(installation.Machine.PeerUrl).Address}");
+            reportAt += ReportInterval;
         }
 
         return false;

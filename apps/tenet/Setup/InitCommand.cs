@@ -33,7 +33,8 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
                 Founds a cluster with TLS and users on this machine, and prints the token with which other machines join it.
 
                 It makes a CA, the user root, the key of the archive and a configuration file, and starts tenet.service. Without that service
-                the member runs in the foreground. The command can be repeated, and never overwrites data.
+                the member runs in the foreground. The command can be repeated, and never overwrites data. On any machine that is set up,
+                it applies new flags, such as --host or --backup-url, and restarts the service for them.
 
                 {SetupFlags.MoreFlags} Machines that join take them over.
                 """,
@@ -48,17 +49,27 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
         RestoreRequest? restore = Request();
         byte[]? keys = GivenKeys();
         using Installation installation = new(_setup);
-        installation.Open(OwnAddress.Find);
+        installation.Open(OwnAddress.Find, getsData: restore is not null);
         if (restore is not null)
             RequireRestorable(installation, restore, keys);
         else if (installation.HasLog && !installation.IsConfigured)
             throw new IOException("a restore was interrupted on this machine: repeat that command");
 
-        // A configured machine that has lost its data must get it from its peers.
-        if (!installation.IsConfigured || restore is not null)
+        bool movesEmpty = installation.Moves && !installation.HasLog;
+        if (movesEmpty && restore is null && !installation.IsFounding)
+            throw new IOException("this machine has no data, so its cluster must admit the new address: give these flags to 'tenet join'");
+
+        // A configured machine that has lost its data must get it from its peers. A cluster that has never started is founded again at its new address.
+        if (!installation.IsConfigured || restore is not null || movesEmpty)
         {
             await using FileStream? snapshot = _snapshot.IsGiven ? File.OpenRead(_snapshot.Value) : null;
-            await installation.WriteAsync(() => FoundAsync(installation, restore, keys, snapshot, invocation));
+            await installation.WriteAsync(() => FoundAsync(installation, restore, keys, snapshot, invocation), invocation.Cancellation);
+        }
+        else
+        {
+            if (keys is not null && !ArchiveKeys.Read(OsFileSystem.Instance, _keyFile.Value).Ids.All(installation.Machine.Files.Keys.Has))
+                invocation.Console.Error.Line($"warning: --backup-key-file is not used. This machine keeps the keys in {installation.Machine.Files[MachineLayout.ArchiveKeys]}");
+            await installation.UpdateAsync([], invocation.Cancellation);
         }
 
         return await new FirstStart(installation, _setup, invocation, runMember).RunAsync(NextSteps(installation.Machine) + WhatToKeep(installation.Machine));
@@ -144,6 +155,6 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
         string keep = $"\nKeep a copy of {machine.Files[MachineLayout.ArchiveKeys]} away from these machines.";
         return machine.Options.Archive is { } archive
             ? $"{keep} With it and the archive at {archive.Place},\n'tenet init --restore' brings back everything: keys, users, the CA and the settings.\n"
-            : $"{keep} With it and a snapshot,\n'tenet init --snapshot' brings back everything. This cluster has no continuous backup: set backup-url on each machine.\n";
+            : $"{keep} With it and a snapshot,\n'tenet init --snapshot' brings back everything. For a continuous backup, run 'tenet init --backup-url URL' on each machine.\n";
     }
 }

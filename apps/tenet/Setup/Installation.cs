@@ -5,25 +5,23 @@ using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
-using Tenet.Hosting;
 using Tenet.Hosting.Settings;
 using Tenet.Server;
-using Tenet.Transport.Listening;
-using Tenet.Wal;
 
 namespace Tenet.App.Setup;
 
 /// <summary>
-/// The directories and the configuration of one machine, while a command sets it up. The configuration is written last and never replaced, so a command
-/// that was interrupted can be repeated.
+/// The directories and the configuration of one machine, while a command sets it up or changes it. The configuration is a draft until all checks have
+/// passed, and is replaced atomically. So a command that was refused or interrupted can be repeated.
 /// </summary>
 internal sealed class Installation : IDisposable
 {
-    private const UnixFileMode Readable = FilePermissions.PrivateDirectory | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
-
     private readonly SetupFlags _flags;
     private readonly FileStream _lock;
     private Dictionary<string, string> _defaults = [];
+    private Dictionary<string, string> _changed = [];
+    private FlagValues _values = new();
+    private MemberPlace? _former;
     private string _text = "";
 
     /// <exception cref="IOException">Another command runs, or the directory cannot be written.</exception>
@@ -33,6 +31,8 @@ internal sealed class Installation : IDisposable
         _lock = Lock(flags.Directory);
         Service = SystemdService.For(flags.Directory);
         IsConfigured = File.Exists(ConfigurationPath);
+        if (Service is not null)
+            ServiceCredentials.Load();
     }
 
     /// <summary>Null if the member runs in this process.</summary>
@@ -47,20 +47,33 @@ internal sealed class Installation : IDisposable
 
     public MemberOptions Member => Machine.Options.Member;
 
-    public bool HasLog => WriteAheadLog.Exists(OsFileSystem.Instance, Member.EffectiveWalDirectory);
+    public MemberPlace Place => new(Machine);
+
+    public bool HasLog => Place.HasLog;
+
+    /// <summary>True from the decision to found or restore a cluster until its first client could be served.</summary>
+    public bool IsFounding => Machine.Options.Plan!.RequiresAuthentication;
+
+    /// <summary>True if the flags give a machine that is set up another peer URL.</summary>
+    public bool Moves => _changed.ContainsKey("initial-advertise-peer-urls");
+
+    /// <summary>What this command changes on a machine that was set up, a line each.</summary>
+    public List<string> Changes { get; } = [];
 
     private string PkiPath => Path.Combine(_flags.Directory, MachineLayout.Pki);
 
-    private string[] Directories => [PkiPath, Member.DataDirectory, .. Path.GetDirectoryName(Member.WalDirectory?.TrimEnd('/')) is { } log ? [log] : Array.Empty<string>()];
+    private WrittenPaths Paths => new(_values, Machine.Options, Service?.Account);
 
-    private string[] ArchiveDirectories => Machine.Options.Archive is DirectoryStore store ? [store.Place] : [];
+    private bool HasNewCredentials => Service is not null && Machine.Options.Archive is not (null or DirectoryStore) && ServiceCredentials.AreNew;
 
-    /// <summary>Reads the configuration, or drafts one.</summary>
-    public void Open(Func<string?> findHost)
+    /// <summary>Drafts the configuration: the stored one with the command's flags, or a new one.</summary>
+    /// <param name="findHost">Finds this machine's address.</param>
+    /// <param name="getsData">True if the command fills a machine that has no data.</param>
+    public void Open(Func<string?> findHost, bool getsData = false)
     {
         if (IsConfigured)
         {
-            RequireSame(Load(ConfigurationText.Read(ConfigurationPath)));
+            Edit(getsData);
             return;
         }
 
@@ -68,14 +81,11 @@ internal sealed class Installation : IDisposable
         Draft([]);
 
         // Only a restore has data before the configuration. Its token shows that.
-        if ((HasLog || File.Exists(Member.BackendPath)) && !IsFounding)
+        if ((HasLog || Place.HasDatabase) && !IsFounding)
             throw new IOException($"{Member.DataDirectory} has the data of a member already. Move it away, or give another --data-dir");
     }
 
-    /// <summary>True from the decision to found or restore a cluster until its first client could be served.</summary>
-    public bool IsFounding => Machine.Options.Plan!.RequiresAuthentication;
-
-    /// <summary>Drafts the configuration with the cluster's settings. The command line ranks above them. An existing file stays as it is.</summary>
+    /// <summary>Drafts the configuration with the cluster's settings. The command line ranks above them. An existing file takes none.</summary>
     public void Draft(IEnumerable<KeyValuePair<string, string>> shared, string? memberName = null)
     {
         if (IsConfigured)
@@ -83,47 +93,63 @@ internal sealed class Installation : IDisposable
         Dictionary<string, string> settings = new(_defaults) { ["name"] = memberName ?? _defaults["name"] };
         foreach ((string name, string value) in SharedSettings.Known(shared).Concat(_flags.Given()))
             settings[name] = value;
-        _text = ConfigurationWriter.Text(settings, PkiPath);
-        Load(_text);
+        Load(ConfigurationWriter.Text(settings, PkiPath));
+        RequireTls();
     }
 
     /// <summary>Makes the directories, lets a step fill them as the member's user, and then writes the configuration.</summary>
-    public async Task WriteAsync(Func<Task> step)
+    public async Task WriteAsync(Func<Task> step, CancellationToken cancellation)
     {
         if (IsConfigured && Service is not null)
             SystemdService.Stop();
-        TenetOptions options = Machine.Options;
-        foreach (EtcdUrl url in options.ListenClientUrls.Concat(options.ListenPeerUrls).Concat(options.ListenMetricsUrls))
-            RequireFree(url);
-        foreach (string directory in Directories)
-            DurableDirectory.Create(OsFileSystem.Instance, directory);
-        foreach (string directory in Directories.Concat(ArchiveDirectories).Where(IsEmpty))
-            TryToOwn(directory);
-        await (Service?.Account.RunAsync(step) ?? step());
-        if (IsConfigured)
-            return;
-        if (Service is not null && Machine.Options.Archive is not (null or DirectoryStore))
-            SystemdService.KeepCredentials();
-        WholeFile.Write(OsFileSystem.Instance, ConfigurationPath, Encoding.UTF8.GetBytes(_text));
+        if (_former is not null && await _former.RunsAsync(cancellation))
+            throw StillRuns();
+        Place.RequireFreePorts(null);
+        await PrepareAsync();
+        Paths.CreateArchive();
+        await AsMemberAsync(step);
+        await AsMemberAsync(() => StoredVerdict.Write(Machine.Files, Verdict.Member));
+
+        // The step may have brought the cluster's settings.
+        await PrepareAsync();
+        if (_flags.Given().ContainsKey("backup-url") && !IsFounding)
+            await AsMemberAsync(() => ArchiveAccess.RequireOwnAsync(Machine, cancellation));
+        Save();
+    }
+
+    /// <summary>Applies the flags to a machine that keeps its data.</summary>
+    /// <param name="members">Where other machines are now, besides <c>--peer</c>.</param>
+    /// <param name="cancellation">Ends the checks.</param>
+    public async Task UpdateAsync(IEnumerable<Uri> members, CancellationToken cancellation)
+    {
+        EtcdUrl own = EtcdUrl.Parse(Machine.PeerUrl);
+        string[] peers = [.. _flags.PeerUrls(own.Port).Union(members.Select(static url => $"https://{url.Host}:{url.Port}")).Except([Machine.PeerUrl])];
+        await ApplyAsync(cancellation);
+        if (peers.Length > 0)
+            await AsMemberAsync(() => Machine.Files.Write(MachineLayout.Peers, string.Join('\n', peers) + "\n"));
+
+        // A clone that only repeats the command of its original stays out.
+        if (Moves || (_flags.NamesHost && OwnAddress.IsOwn(own.Host)))
+            await AsMemberAsync(() => WholeFile.Delete(OsFileSystem.Instance, Machine.Files[MachineLayout.Clone]));
     }
 
     /// <summary>Stops the service, and lets a step change its files as the member's user.</summary>
     public Task ChangeAsync(Func<Task> step)
     {
-        if (Service is null)
-            return step();
-        SystemdService.Stop();
-        return Service.Account.RunAsync(step);
+        if (Service is not null)
+            SystemdService.Stop();
+        return AsMemberAsync(step);
     }
 
     /// <summary>Makes the service use the configuration, and ends the setup.</summary>
     public void Finish()
     {
-        if (Service is not null && OperatingSystem.IsLinux())
+        if (Service is not null)
         {
-            Service.Account.Share(ConfigurationPath);
-            File.SetUnixFileMode(ConfigurationPath, File.GetUnixFileMode(ConfigurationPath) | UnixFileMode.GroupRead);
-            SystemdService.Configure(ConfigurationPath, Directories, ArchiveDirectories);
+            Share(ConfigurationPath);
+            if (IsConfigured && !SystemdService.IsConfigured(ConfigurationPath, Paths))
+                Changes.Add("the directories that tenet.service may write");
+            SystemdService.Configure(ConfigurationPath, Paths);
         }
 
         Dispose();
@@ -135,9 +161,7 @@ internal sealed class Installation : IDisposable
     {
         try
         {
-            // The service must get through it, whatever root's umask is.
-            if (!Directory.Exists(directory) && Directory.CreateDirectory(directory) is var made && !OperatingSystem.IsWindows())
-                made.UnixFileMode = Readable;
+            WrittenPaths.CreateReadable(directory);
             return new FileStream(Path.Combine(directory, ".lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
         }
         catch (UnauthorizedAccessException denied)
@@ -146,53 +170,111 @@ internal sealed class Installation : IDisposable
         }
     }
 
-    private static void RequireFree(EtcdUrl url)
+    private static IOException StillRuns() => new("nothing was changed, because the member still runs. Stop it, and repeat this command");
+
+    private Task AsMemberAsync(Func<Task> step) => Service?.Account.RunAsync(step) ?? step();
+
+    private Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
+
+    /// <summary>Without a change nothing is checked, so a member starts while its archive is away.</summary>
+    private async Task ApplyAsync(CancellationToken cancellation)
     {
-        try
+        bool hasOtherPaths = Service is not null && !SystemdService.IsConfigured(ConfigurationPath, Paths);
+        if (_changed.Count == 0 && !hasOtherPaths && !HasNewCredentials)
+            return;
+        bool runs = await _former!.RunsAsync(cancellation);
+        if (runs && (Service is null || SystemdService.HasEnded || !Place.HasDirectoriesOf(_former)))
+            throw StillRuns();
+        Place.RequireFreePorts(runs ? _former : null);
+        await PrepareAsync();
+        if (_changed.ContainsKey("backup-url") || HasNewCredentials || (hasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite)))
         {
-            MemberRun.RefuseTakenAddress(url, new SocketReuse(false, false));
+            Paths.CreateArchive();
+            await AsMemberAsync(() => ArchiveAccess.RequireOwnAsync(Machine, cancellation));
         }
-        catch (IOException taken)
-        {
-            throw new IOException($"{taken.Message}. Stop what listens there, or give another --port", taken);
-        }
+
+        Save();
     }
 
-    /// <summary>Only such a directory is given to the service. One with content belongs to somebody.</summary>
-    private static bool IsEmpty(string directory) =>
-        Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 }).All(static entry => Path.GetFileName(entry) == "lost+found");
-
-    private void TryToOwn(string directory)
+    private Task PrepareAsync()
     {
-        try
-        {
-            Service?.Account.Own(directory);
-        }
-        catch (IOException)
-        {
-            // A network file system may give root no rights. The next step shows whether the service has them.
-        }
+        if (Service is not null)
+            SystemdService.RequireVisible([.. Paths.Needed, .. Paths.Archive]);
+        Paths.CreateNeeded();
+        return AsMemberAsync(Paths.RequireWritable);
     }
 
-    private FlagValues Load(string text)
+    private void Edit(bool getsData)
     {
-        FlagValues values = new() { AreFromFile = true };
-        ConfigurationFile.Read(ConfigurationPath, text, values);
-        if (values.Text("pki-dir") != PkiPath)
+        Load(ConfigurationText.Read(ConfigurationPath));
+        _former = Place;
+        _changed = _flags.Changes(_values);
+        if (_changed.Count == 0)
+            return;
+        Changes.AddRange(_changed.Select(setting => $"{setting.Key}: {ConfigurationWriter.Quoted(_values.Text(setting.Key))} -> {ConfigurationWriter.Quoted(setting.Value)}"));
+
+        // An older version needs the key named, and refuses it without an archive.
+        if (_changed.TryGetValue("backup-url", out string? url))
+            _changed["backup-key-file"] = url.Length == 0 ? "" : Member.ArchiveKeyFile!;
+        Load(_changed.Aggregate(_text, (text, setting) => ConfigurationEdit.Set(ConfigurationPath, text, setting.Key, setting.Value)));
+        if (Moves || _changed.ContainsKey("advertise-client-urls"))
+            RequireTls();
+        Place.RequireMovedFrom(_former, getsData);
+        if (HasLog && _changed.ContainsKey("name"))
+            RequireFreeName();
+    }
+
+    /// <summary>The cluster knows a machine by its name or by its peer URL, so one of them must stay.</summary>
+    private void RequireFreeName()
+    {
+        if (Moves)
+            throw new IOException("a member changes its --name and its address in two steps. If this machine is a clone, run 'tenet reset' first");
+        if (Machine.Files.Record?.Machines.Any(other => other.Name == Member.Name && !Member.AdvertisePeerUrls.Contains(other.PeerUrl)) == true)
+            throw new IOException($"the cluster has another machine with the name {Member.Name}: give another --name");
+    }
+
+    private void Load(string text)
+    {
+        (_text, _values) = (text, ConfigurationEdit.Read(ConfigurationPath, text));
+        if (_values.Text("pki-dir") != PkiPath)
             throw new IOException($"{ConfigurationPath} was not written by this command. Move it away, or give another --dir");
-        Machine = new Machine(values, Configuration.Options(values), NoLog.Instance);
-        if (Member.AdvertisePeerUrls.Concat(Member.AdvertiseClientUrls).FirstOrDefault(static url => url.StartsWith("http://", StringComparison.Ordinal)) is { } plain && !IsConfigured)
-            throw new CommandException(ExitCode.BadArguments, $"{plain} has no TLS: use https");
-        return values;
+        Machine = new Machine(_values, Configuration.Options(_values), NoLog.Instance);
     }
 
-    private void RequireSame(FlagValues stored)
+    private void RequireTls()
     {
-        string? other = _flags.Given().FirstOrDefault(given => stored.Text(given.Key) != given.Value).Key;
-        if (other is not null || Member.AdvertiseClientUrls.All(url => _flags.Contradicts(new Uri(url))))
+        if (Member.AdvertisePeerUrls.Concat(Member.AdvertiseClientUrls).FirstOrDefault(static url => url.StartsWith("http://", StringComparison.Ordinal)) is { } plain)
+            throw new CommandException(ExitCode.BadArguments, $"{plain} has no TLS: use https");
+    }
+
+    private void Save()
+    {
+        if (Service is not null && IsConfigured)
+            SystemdService.NoteChange();
+        if (HasNewCredentials)
         {
-            string advice = HasLog ? $"Change {ConfigurationPath}, and restart the member" : $"It has no data: stop it, delete {ConfigurationPath}, and repeat this command";
-            throw new IOException($"this machine is set up already, with another --{other ?? "host or --port"}. {advice}");
+            WholeFile.Write(OsFileSystem.Instance, ServiceCredentials.FilePath, Encoding.UTF8.GetBytes(ServiceCredentials.Text));
+            Changes.Add($"the variables in {ServiceCredentials.FilePath}");
         }
+
+        if (IsConfigured && _changed.Count == 0)
+            return;
+
+        // The service must be able to read the file from the moment at which it has its name.
+        string path = (IsConfigured ? File.ResolveLinkTarget(ConfigurationPath, returnFinalTarget: true)?.FullName : null) ?? ConfigurationPath;
+        WholeFile.Write(OsFileSystem.Instance, path + ".new", Encoding.UTF8.GetBytes(_text));
+        if (IsConfigured && !OperatingSystem.IsWindows())
+            File.SetUnixFileMode(path + ".new", File.GetUnixFileMode(path));
+        Share(path + ".new");
+        OsFileSystem.Instance.Rename(path + ".new", path);
+        OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(path)!);
+    }
+
+    private void Share(string path)
+    {
+        if (Service is null || !OperatingSystem.IsLinux())
+            return;
+        Service.Account.Share(path);
+        File.SetUnixFileMode(path, File.GetUnixFileMode(path) | UnixFileMode.GroupRead);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
                 The token comes from tenet init or tenetctl token create. It is sent only to a member with the CA that it names. The machine gets
                 its certificates, the key of the archive and the cluster's settings. It joins as a learner, and votes when it has caught up.
                 With --standby it stays a learner, for tenet take-over.
-                The command can be repeated, and never overwrites data.
+                The command can be repeated, and never overwrites data. It applies new flags, and restarts the service for them.
 
                 {SetupFlags.MoreFlags}
                 """,
@@ -44,11 +44,13 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     {
         JoinToken token = ReadToken(invocation);
         using Installation installation = new(_setup);
-        installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null));
+        installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null), getsData: true);
         if (!installation.HasLog)
-            await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation));
+            await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation), invocation.Cancellation);
         else if (!installation.IsConfigured || !await BelongsAsync(installation.Machine.Files, token, invocation.Cancellation))
             throw new IOException($"this machine has data, and the token's cluster does not confirm it as a member. If that cluster is down, try again later. Otherwise stop this member, and move {installation.Member.MemberDirectory} away");
+        else
+            await installation.UpdateAsync(token.Addresses, invocation.Cancellation);
         return await new FirstStart(installation, _setup, invocation, runMember).RunAsync("");
     }
 

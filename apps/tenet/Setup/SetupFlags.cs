@@ -1,6 +1,7 @@
 using System.Net;
 using Tenet.App.Machines;
 using Tenet.CommandLine;
+using FlagValues = Tenet.Hosting.Settings.FlagValues;
 using MemberFlag = Tenet.Hosting.Settings.Flag;
 
 namespace Tenet.App.Setup;
@@ -10,7 +11,7 @@ internal sealed class SetupFlags
 {
     public const string MoreFlags = "Other flags of a member, such as --memory-limit, are written into the configuration file.";
 
-    private const int PortsUsed = 3;
+    private const int PortMax = ushort.MaxValue + 1 - MachineUrls.PortsUsed;
 
     private static readonly Dictionary<string, string> Listed = new()
     {
@@ -23,6 +24,7 @@ internal sealed class SetupFlags
     private readonly Flag<string> _directory;
     private readonly Flag<string> _host;
     private readonly Flag<uint> _port;
+    private readonly Flag<string> _peers;
     private readonly Flag<bool> _noStart;
     private readonly List<Flag> _ofMember = [];
 
@@ -33,8 +35,9 @@ internal sealed class SetupFlags
         _directory = flags.Text("dir", "", $"directory of the configuration and the certificates (default: ${MachineLayout.Variable}, or {MachineLayout.SystemDirectory})");
         _host = flags.Text("host", "", "DNS name or IP address at which members and clients reach this machine (default: its IP address)");
         _port = flags.Unsigned32("port", 2379, "port for clients. The next is for members, and the one after that for metrics");
+        _peers = flags.Text("peer", "", "new address of another machine, if all have moved: HOST or HOST:PEER_PORT, comma-separated");
         _noStart = flags.Switch("no-start", false, "only write the files");
-        _host.IsHidden = _port.IsHidden = isSetUp;
+        _host.IsHidden = _port.IsHidden = _peers.IsHidden = isSetUp;
         foreach (MemberFlag flag in isSetUp ? [] : SharedSettings.Writable)
         {
             string help = Listed.GetValueOrDefault(flag.Name, "");
@@ -47,34 +50,64 @@ internal sealed class SetupFlags
 
     public bool Starts => !_noStart.Value;
 
+    public bool NamesHost => _host.Value.Length > 0;
+
+    /// <param name="port">The port of those that name none.</param>
+    public string[] PeerUrls(string port) => [.. _peers.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(peer => PeerUrl(peer, port))];
+
     /// <summary>The settings that the command line has.</summary>
     public Dictionary<string, string> Given() => _ofMember.Where(static flag => flag.IsGiven).ToDictionary(
         static flag => flag.Name, static flag => flag is { Name: "data-dir" or "wal-dir", ValueText.Length: > 0 } ? Path.GetFullPath(flag.ValueText) : flag.ValueText);
 
-    /// <summary>True if <c>--host</c> or <c>--port</c> contradicts this client URL.</summary>
-    public bool Contradicts(Uri url) => (_port.IsGiven && url.Port != _port.Value) || (_host.IsGiven && !url.IdnHost.Equals(_host.Value.Trim('[', ']'), StringComparison.OrdinalIgnoreCase));
+    /// <summary>The settings in which the command line differs from a configuration.</summary>
+    public Dictionary<string, string> Changes(FlagValues stored)
+    {
+        MachineUrls urls = new(stored, NamesHost ? Host(static () => null) : null, _port.IsGiven ? Port() : null);
+        Dictionary<string, string> given = Given();
+        return given.Concat(urls.Changed(given.Keys)).Where(setting => ConfigurationEdit.Effective(setting.Key, setting.Value) != stored.Text(setting.Key)).ToDictionary();
+    }
 
     /// <summary>The settings that a machine gets unless something says otherwise.</summary>
     /// <param name="findHost">Finds this machine's address; null if it cannot.</param>
     public Dictionary<string, string> Defaults(Func<string?> findHost)
     {
-        if (_port.Value is 0 or > ushort.MaxValue + 1 - PortsUsed)
-            throw new CommandException(ExitCode.BadArguments, $"--port must be between 1 and {ushort.MaxValue + 1 - PortsUsed}");
-        string host = _host.Value.Length > 0 ? _host.Value.Trim('[', ']') : findHost() ?? throw new IOException("cannot tell at which address this machine is reached: give --host");
-        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || host is "0.0.0.0" or "::")
-            throw new CommandException(ExitCode.BadArguments, "--host must be a DNS name or an IP address of this machine, without a port");
-        bool isLoopback = host == "localhost" || (IPAddress.TryParse(host, out IPAddress? address) && IPAddress.IsLoopback(address));
+        int port = Port();
+        string host = Host(findHost);
+        bool isLoopback = MachineUrls.IsLoopback(host);
         string named = host.Contains(':') ? $"[{host}]" : host;
         string listened = isLoopback ? named : "0.0.0.0";
         return new()
         {
             ["name"] = Dns.GetHostName(),
             ["data-dir"] = Directory == MachineLayout.SystemDirectory ? "/var/lib/tenet" : Path.Combine(Directory, "data"),
-            ["listen-client-urls"] = $"https://{listened}:{_port.Value}",
-            ["advertise-client-urls"] = $"https://{named}:{_port.Value}",
-            ["listen-peer-urls"] = $"https://{listened}:{_port.Value + 1}",
-            ["initial-advertise-peer-urls"] = $"https://{named}:{_port.Value + 1}",
-            ["listen-metrics-urls"] = $"http://{(isLoopback ? named : "127.0.0.1")}:{_port.Value + 2}",
+            ["listen-client-urls"] = $"https://{listened}:{port}",
+            ["advertise-client-urls"] = $"https://{named}:{port}",
+            ["listen-peer-urls"] = $"https://{listened}:{port + 1}",
+            ["initial-advertise-peer-urls"] = $"https://{named}:{port + 1}",
+            ["listen-metrics-urls"] = $"http://{(isLoopback ? named : "127.0.0.1")}:{port + 2}",
         };
+    }
+
+    private static string PeerUrl(string peer, string port)
+    {
+        string text = Uri.CheckHostName(peer.Trim('[', ']')) switch
+        {
+            UriHostNameType.Unknown => peer,
+            UriHostNameType.IPv6 => $"[{peer.Trim('[', ']')}]:{port}",
+            _ => $"{peer}:{port}",
+        };
+        return Uri.TryCreate($"https://{text}", UriKind.Absolute, out Uri? url) && url is { PathAndQuery: "/", UserInfo: "" }
+            ? $"https://{url.Host}:{url.Port}"
+            : throw new CommandException(ExitCode.BadArguments, "--peer must be HOST or HOST:PORT, with the port for members");
+    }
+
+    private int Port() => _port.Value is 0 or > PortMax ? throw new CommandException(ExitCode.BadArguments, $"--port must be between 1 and {PortMax}") : (int)_port.Value;
+
+    private string Host(Func<string?> findHost)
+    {
+        string host = NamesHost ? _host.Value.Trim('[', ']') : findHost() ?? throw new IOException("cannot tell at which address this machine is reached: give --host");
+        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || host is "0.0.0.0" or "::")
+            throw new CommandException(ExitCode.BadArguments, "--host must be a DNS name or an IP address of this machine, without a port");
+        return host;
     }
 }

@@ -1,10 +1,6 @@
-using System.Collections;
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using Tenet.CommandLine;
-using Tenet.Foundation.Files;
-using Tenet.Server;
 
 namespace Tenet.App.Setup;
 
@@ -13,12 +9,17 @@ internal sealed class SystemdService(ServiceAccount account)
 {
     private const string Unit = "tenet.service";
     private const string DropIn = $"/etc/systemd/system/{Unit}.d/cluster.conf";
-    private const string Credentials = $"{MachineLayout.SystemDirectory}/aws.env";
+
+    /// <summary>Exists from before a change of the service's files until its next stop, so a repeated command still restarts it. A boot deletes it too.</summary>
+    private const string ChangeNote = "/run/tenet.changed";
 
     public ServiceAccount Account => account;
 
     /// <summary>True if the member has ended, although it was started.</summary>
     public static bool HasEnded => Property("SubState") is "dead" or "failed" or "auto-restart" && Property("Job") is "" or "0";
+
+    /// <summary>True if the member may run with settings that a command has replaced.</summary>
+    public static bool IsOutdated => File.Exists(ChangeNote);
 
     private static bool IsBooted => OperatingSystem.IsLinux() && Directory.Exists("/run/systemd/system");
 
@@ -32,25 +33,33 @@ internal sealed class SystemdService(ServiceAccount account)
         return new SystemdService(new ServiceAccount(Id("-u"), Id("-g")));
     }
 
+    public static bool IsConfigured(string configuration, WrittenPaths paths) => File.Exists(DropIn) && File.ReadAllText(DropIn) == DropInOf(configuration, paths);
+
+    public static bool MayWrite(string directory) => Property("ReadWritePaths").Contains(Path.TrimEndingDirectorySeparator(directory), StringComparison.Ordinal);
+
+    /// <exception cref="IOException">The unit hides one of the directories from the member.</exception>
+    public static void RequireVisible(IEnumerable<string> directories)
+    {
+        foreach (string directory in directories)
+        {
+            string? guard = directory.Split('/') switch
+            {
+                ["", "home" or "root", ..] => "ProtectHome",
+                ["", "tmp", ..] or ["", "var", "tmp", ..] => "PrivateTmp",
+                _ => null,
+            };
+            if (guard is not null && Property(guard) == "yes" && Property("BindPaths") == "")
+                throw new IOException($"{Unit} cannot see {directory}, because it has {guard}. Choose a place elsewhere, such as below /var/log or /srv");
+        }
+    }
+
     /// <summary>Points the unit at the configuration, and lets it write where that says.</summary>
-    /// <param name="configuration">The file.</param>
-    /// <param name="needed">The directories without which the member must not start.</param>
-    /// <param name="optional">Those without which it still serves, such as the archive's.</param>
-    public static void Configure(string configuration, IReadOnlyList<string> needed, IEnumerable<string> optional)
+    public static void Configure(string configuration, WrittenPaths paths)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(DropIn)!);
-        File.WriteAllText(DropIn, $"""
-            # Written by tenet init and tenet join. Put your own settings into another file: systemctl edit tenet
-            [Unit]
-            After=remote-fs.target
-            RequiresMountsFor={Words(needed)}
-
-            [Service]
-            Environment=ETCD_CONFIG_FILE={configuration}
-            EnvironmentFile=-{Credentials}
-            ReadWritePaths={Words([.. needed, .. optional.Select(static path => "-" + path)])}
-
-            """);
+        File.WriteAllText(DropIn + ".new", DropInOf(configuration, paths));
+        Run("sync", DropIn + ".new");
+        File.Move(DropIn + ".new", DropIn, overwrite: true);
         Run("systemctl", "daemon-reload");
         Run("systemctl", "enable", "--quiet", Unit);
 
@@ -58,28 +67,37 @@ internal sealed class SystemdService(ServiceAccount account)
         Run("sync", "--file-system", DropIn);
     }
 
-    /// <summary>Gives the service the variables with which this command has reached S3.</summary>
-    public static void KeepCredentials()
-    {
-        string lines = string.Concat(Environment.GetEnvironmentVariables()
-            .Cast<DictionaryEntry>()
-            .Where(static variable => ((string)variable.Key).StartsWith("AWS_", StringComparison.Ordinal))
-            .Select(static variable => $"{variable.Key}={Quoted((string?)variable.Value ?? "")}\n"));
-        if (lines.Length > 0)
-            WholeFile.Write(OsFileSystem.Instance, Credentials, Encoding.UTF8.GetBytes(lines));
-    }
+    public static void NoteChange() => File.WriteAllText(ChangeNote, "");
 
     public static void Start() => Run("systemctl", "start", "--no-block", Unit);
 
-    public static void Stop() => Run("systemctl", "stop", Unit);
+    public static void Stop()
+    {
+        Run("systemctl", "stop", Unit);
+        File.Delete(ChangeNote);
+    }
 
     public static string LastLines() => Run("journalctl", "--unit", Unit, "--lines=8", "--output=cat", "--no-pager");
+
+    /// <summary>The member still serves without its archive, so that directory is optional.</summary>
+    private static string DropInOf(string configuration, WrittenPaths paths) => $"""
+        # Written by tenet init and tenet join. Put your own settings into another file: systemctl edit tenet
+        [Unit]
+        After=remote-fs.target
+        RequiresMountsFor={Words(paths.Needed)}
+
+        [Service]
+        Environment=ETCD_CONFIG_FILE={configuration}
+        EnvironmentFile=-{ServiceCredentials.FilePath}
+        ReadWritePaths={Words([.. paths.Needed, .. paths.Archive.Select(static path => "-" + path)])}
+
+        """;
 
     private static string Words(IEnumerable<string> paths) => string.Join(' ', paths.Select(static path => path.Any(char.IsControl)
         ? throw new IOException("a path of the service has a control character")
         : Quoted(path).Replace("%", "%%", StringComparison.Ordinal)));
 
-    private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+    public static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
     private static string Property(string name) => Run("systemctl", "show", "--value", $"--property={name}", Unit);
 

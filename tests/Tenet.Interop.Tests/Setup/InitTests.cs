@@ -21,7 +21,6 @@ public sealed class InitTests
         Assert.False(File.Exists(machine["tenet.yaml"]));
 
         string token = Installed.TokenIn((await machine.SetUpAsync("init")).Output);
-        await machine.RefusesAsync("set up already, with another --memory-limit", "init", "--memory-limit", "1GiB");
         Assert.Equal(token, await machine.ServeAsync("init"));
         ToolResult repeated = await machine.RunAsync("tenet", ["init", .. machine.Place]);
         Assert.True(repeated.ExitCode == 0 && repeated.Output.Contains("n1 runs already", StringComparison.Ordinal), $"{repeated}");

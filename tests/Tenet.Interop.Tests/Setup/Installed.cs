@@ -30,7 +30,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     }
 
     public RunningProgram Start(params string[] command) =>
-        Member = RunningProgram.Start(Binaries.Built("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [.. command, .. Place]);
+        Member = RunningProgram.Start(Binaries.Built("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [command[0], .. Place, .. command[1..]]);
 
     /// <returns>The token that it prints, if any.</returns>
     public async Task<string> ServeAsync(params string[] command)

@@ -1,0 +1,96 @@
+using Tenet.Archive;
+using Tenet.Foundation.Files;
+using Tenet.Hosting;
+using Tenet.Hosting.Settings;
+
+namespace Tenet.App.Setup;
+
+/// <summary>The directories in which a configuration lets the member write.</summary>
+internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, ServiceAccount? account)
+{
+    private const UnixFileMode Readable = FilePermissions.PrivateDirectory | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
+
+    /// <summary>Those without which the member must not start. A log's whole directory counts, because its files are rotated.</summary>
+    public string[] Needed => [settings.Text("pki-dir"), options.Member.DataDirectory, .. ParentsOf([options.Member.WalDirectory?.TrimEnd('/'), .. LogFiles])];
+
+    public string[] Archive => options.Archive is DirectoryStore store ? [store.Place] : [];
+
+    /// <summary>The service has a relative path in its own directory.</summary>
+    private IEnumerable<string> LogFiles =>
+        settings.Text("log-outputs").Split(',').Append(settings.Text("audit-log")).Where(static path => Path.IsPathRooted(path) && path.Split('/') is not ["", "dev" or "proc", ..]);
+
+    /// <summary>Makes a directory that the service can get through, whatever root's umask is.</summary>
+    public static void CreateReadable(string? directory)
+    {
+        if (string.IsNullOrEmpty(directory) || Directory.Exists(directory))
+            return;
+        CreateReadable(Path.GetDirectoryName(directory));
+        DurableDirectory.Create(OsFileSystem.Instance, directory);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(directory, Readable);
+    }
+
+    public void CreateNeeded()
+    {
+        foreach (string directory in Needed)
+        {
+            CreateReadable(Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(directory)));
+            DurableDirectory.Create(OsFileSystem.Instance, directory);
+            TryToOwn(directory);
+        }
+    }
+
+    /// <summary>The directory is made only directly below a mount point. Elsewhere, its absence may mean that the share is not mounted.</summary>
+    public void CreateArchive()
+    {
+        foreach (string directory in Archive)
+        {
+            if (!Directory.Exists(directory) && IsMountPoint(Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(directory))))
+                Try(() => DurableDirectory.Create(OsFileSystem.Instance, directory));
+            TryToOwn(directory);
+        }
+    }
+
+    /// <summary>Runs as the member's user.</summary>
+    public void RequireWritable()
+    {
+        try
+        {
+            ArchiveAccess.ProbeDirectory(options.Member.DataDirectory);
+            foreach (string directory in new[] { options.Member.MemberDirectory, options.Member.EffectiveWalDirectory }.Where(Directory.Exists))
+                ArchiveAccess.ProbeDirectory(directory);
+            foreach (string file in LogFiles)
+                OsFileSystem.Instance.Open(file, File.Exists(file) ? FileOpenMode.Existing : FileOpenMode.CreateNew, FileAccess.ReadWrite).Dispose();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException($"the member could not write there: {failure.Message}. Name a new directory, or give this one to the member's user. Then repeat this command", failure);
+        }
+    }
+
+    private static IEnumerable<string> ParentsOf(string?[] paths) => paths.Select(static path => Path.GetDirectoryName(path)).OfType<string>().Distinct();
+
+    private static bool IsMountPoint(string? directory) => directory != Path.GetPathRoot(directory) && Directory.GetLogicalDrives().Contains(directory);
+
+    /// <summary>Only such a directory is given to the service. One with other content belongs to somebody.</summary>
+    private static bool IsFree(string directory) => Directory.Exists(directory)
+        && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 }).All(static entry => Path.GetFileName(entry) is "lost+found" or "member");
+
+    private static void Try(Action change)
+    {
+        try
+        {
+            change();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // A network file system may give root no rights. The next step shows whether the service has them.
+        }
+    }
+
+    private void TryToOwn(string directory)
+    {
+        if (account is not null && IsFree(directory))
+            Try(() => account.Own(directory));
+    }
+}
