@@ -45,7 +45,7 @@ internal sealed class SnapshotSalvage(IFileSystem files, SalvageOptions options)
         }
         catch (IOException failure) when (files.FreeBytes(_work) < CopySpace.WriteReserve)
         {
-            throw new OfflineException($"{failure.Message}. The disk of {options.Output} is nearly full: write the snapshot to one with space for three times the database", failure);
+            throw new OfflineException($"{failure.Message}. The disk of {options.Output} is nearly full: write the snapshot to one with space for two databases beside it", failure);
         }
         finally
         {

@@ -39,7 +39,7 @@ internal sealed class MemberRequests
         Applied = new AppliedIndexWaits(member.Clock, state, environment.Completions);
         Proposals = new Proposals(member, state, shedReason, environment.Completions, Ids, data.Auth, Pending, inboxes.Consensus);
         Admission = new Admission(member, data.Quota, Proposals);
-        _space = new SpaceAdmission(member, data, space, Admission);
+        _space = new SpaceAdmission(member, data, space, Admission, Proposals);
         Reads = new LinearizableReads(member, state, environment.Completions, Ids, inboxes.Consensus);
         int threads = environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
         Scheduler scheduler = environment.Scheduler;
@@ -121,7 +121,7 @@ internal sealed class MemberRequests
         AuthIdentity who = Access.IsOn ? await Access.AdmitAsync(request, context) : default;
 
         // After the permissions, because a refusal tells something about keys that the caller may not know.
-        IDisposable? reservation = _member.Options.ReadOnly ? null : await _space.AdmitAsync(request, context);
+        IDisposable? reservation = _member.Options.ReadOnly ? null : await _space.AdmitAsync(request, context, who);
         try
         {
             if (Prefixes.MayExceed(request))

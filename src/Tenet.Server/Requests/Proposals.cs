@@ -49,14 +49,9 @@ internal sealed class Proposals(
             return refusal;
 
         ulong id = ids.Next();
-        request.Header = new RequestHeader { ID = id };
         if (context is null && auth.Current is { Enabled: true } view)
             who = new AuthIdentity(AuthView.Root, view.Revision);
-        if (!who.IsNobody)
-        {
-            request.Header.Username = who.User ?? "";
-            request.Header.AuthRevision = who.Revision;
-        }
+        request.Header = HeaderOf(id, who);
 
         PendingRequest waiter;
         try
@@ -73,6 +68,15 @@ internal sealed class Proposals(
 
         return Post(waiter);
     }
+
+    /// <summary>True if <see cref="Submit"/> would refuse a client's request for its size, in which the header counts.</summary>
+    public bool IsTooLarge(InternalRaftRequest request, AuthIdentity who)
+    {
+        request.Header = HeaderOf(ids.Next(), who);
+        return request.CalculateSize() > member.Options.MaxRequestBytes;
+    }
+
+    private static RequestHeader HeaderOf(ulong id, AuthIdentity who) => who.IsNobody ? new() { ID = id } : new() { ID = id, Username = who.User ?? "", AuthRevision = who.Revision };
 
     private static ValueTask<ApplyOutcome> ResultOf(Outcome<PendingRequest> submitted) =>
         submitted.IsRefused ? new(new ApplyOutcome(Error: submitted.Error)) : submitted.Response.Task;

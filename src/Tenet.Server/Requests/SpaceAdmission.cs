@@ -5,6 +5,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
+using Tenet.State.Auth;
 
 namespace Tenet.Server.Requests;
 
@@ -12,7 +13,7 @@ namespace Tenet.Server.Requests;
 /// Every write of a client passes here, because no member can refuse it once it is in the log. A write that does not fit the <see cref="SpaceRule"/> waits
 /// while space is being freed. Otherwise it is refused, with the step that helps.
 /// </summary>
-internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceMeter meter, Admission admission)
+internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceMeter meter, Admission admission, Proposals proposals)
 {
     /// <summary>A write needs no reservation if so many like it would fit. Fewer can be under way.</summary>
     private const long WritesMax = 4 * (long)Admission.ApplyLagMax;
@@ -32,12 +33,16 @@ internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceM
 
     /// <returns>What is reserved for the write until it has been applied; null if it is far from all limits.</returns>
     /// <exception cref="RefusalException">It does not fit.</exception>
-    public ValueTask<IDisposable?> AdmitAsync(InternalRaftRequest request, CallContext context)
+    public ValueTask<IDisposable?> AdmitAsync(InternalRaftRequest request, CallContext context, AuthIdentity who)
     {
         WriteCost cost = _rule.CostOf(request);
         SpaceVerdict verdict = _rule.Judge(request, cost);
         bool isSmall = cost.ApplyBytes < LargeWriteBytes && cost.MemoryBytes <= verdict.MemoryLeft / WritesMax && cost.DiskBytes <= verdict.DiskLeft / WritesMax;
-        return verdict.Refusal is null && isSmall ? default : ReserveAsync(request, cost, context);
+        if (verdict.Refusal is null && isSmall)
+            return default;
+
+        // A write that waits for space can cost history or raise an alarm.
+        return proposals.IsTooLarge(request, who) ? throw EtcdErrors.RequestTooLarge.ToException() : ReserveAsync(request, cost, context);
     }
 
     private async ValueTask<IDisposable?> ReserveAsync(InternalRaftRequest request, WriteCost cost, CallContext context)

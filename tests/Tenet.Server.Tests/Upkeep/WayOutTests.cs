@@ -119,6 +119,19 @@ public sealed class WayOutTests
     }
 
     [Fact]
+    public void A_write_that_is_too_large_only_with_its_header_costs_no_history()
+    {
+        using TestMember member = TestMember.Started(configure: static options => Kept(options) with { MaxRequestBytes = 400_020 });
+        for (int i = 0; i < 7; i++)
+            member.Put("0", Large);
+        member.RunFor(3 * Second);
+        Assert.InRange(DataOf(member).Quota.UsedBytes, QuotaBytes - 400_000, QuotaBytes);
+        Assert.Equal(EtcdErrors.RequestTooLarge, Assert.ThrowsAny<RefusalException>(() => member.Put("large", new string('v', 400_000))).Error);
+        member.RunFor(3 * Second);
+        Assert.Equal(0, DataOf(member).Store.RecordsCompacted);
+    }
+
+    [Fact]
     public void A_write_that_no_chore_makes_space_for_is_named()
     {
         using TestMember member = TestMember.Started(configure: static options => options with { QuotaBackendBytes = QuotaBytes });
