@@ -65,7 +65,7 @@ auth:
   existingSecret: ""
   existingSecretKey: password
 
-# The users beside root. Access is read, write or readwrite.
+# The users beside root. Access is read, write or readwrite. The prefix "" stands for all keys.
 #   shop:
 #     - {prefix: /shop/, access: readwrite}
 users: {}

@@ -10,6 +10,8 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 
     public int Port { get; set; } = ThreePorts();
 
+    public string Url => $"https://127.0.0.1:{Port}";
+
     public RunningProgram? Member { get; private set; }
 
     public string this[string path] => _scratch[path];
@@ -41,6 +43,8 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         Assert.False(member.HasExited, member.Log);
         return TokenIn(member.Log);
     }
+
+    public RunningProgram StartControl(params string[] command) => RunningProgram.Start(Binaries.Built("tenetctl") with { Variables = Variables }, command);
 
     public Task<ToolResult> TryControlAsync(params string[] command) => RunAsync("tenetctl", command);
 

@@ -79,6 +79,16 @@ public sealed class ChartValuesTests
         Assert.EndsWith($" {last}", string.Join(' ', member["env"].Items().Select(static variable => $"{variable["name"].Text()}={variable["value"].Text()}")));
     }
 
+    [HelmTheory]
+    [InlineData("", true)]
+    [InlineData("/shop/", false)]
+    public async Task An_empty_prefix_is_taken_with_a_warning(string prefix, bool warns)
+    {
+        string values = $"archive.claim=a,users.shop[0].prefix={prefix},users.shop[0].access=read";
+        string said = await Tool.OutputAsync(Program, "install", "tenet", ShippedFiles.PathOf("packaging/helm/tenet"), "--dry-run=client", "--kubeconfig=/dev/null", "--set", values);
+        Assert.Equal(warns, said.Contains("the user shop has an empty prefix, which gives it read access to all keys", StringComparison.Ordinal));
+    }
+
     private static JsonNode PodOf(string rendered) => ShippedFiles.Yaml(rendered).Single(static one => one["kind"].Text() == "StatefulSet")["spec"]!["template"]!;
 
     private static Task<ToolResult> RenderAsync(string values, params string[] flags) =>
