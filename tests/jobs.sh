@@ -82,7 +82,8 @@ long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadT
 long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall' reads=tests/gray alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
-long two-sites       150s  project=Interop needs=native tests=.Sites. reads=docs/operations/sites.md
+long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
+long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh
 long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
 long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.
 long interop-long    280s  project=Interop needs='native etcd clients'
@@ -163,6 +164,7 @@ gate production       65s  project=Interop needs='native etcd field' tests=.Fiel
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
 long kubernetes       90s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .EventFloodTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
+long kube-apiserver   90s  project=Interop needs='native etcd field' tests=.IssuedUserTests. reads=docs/operations/kube-apiserver.md
 long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.Real_programs
 long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md

@@ -42,7 +42,10 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         Credentials = new Credentials(options.User, options.Password, options.Token, options.LimitsFirstLogin, Time);
         Service = new ServiceCheck(Credentials, options);
         _probes = new EndpointProbes(Service, Time);
-        Pool = new EndpointPool([.. options.Endpoints.Select(endpoint => new RoutedEndpoint(new Channel(endpoint, _channels), _log))], _probes, _channels, _log);
+        Pool = new EndpointPool([.. options.Endpoints.Select(endpoint => new RoutedEndpoint(new Channel(endpoint, _channels), _log))], _probes, _channels, _log)
+        {
+            IsOrdered = options.OrdersEndpoints,
+        };
         Keys = new PrefixedMessages(options.Prefix ?? "");
         if (EndpointSource.IsNeeded(options))
             Pool.Source = new EndpointSource(this, options, _log);
@@ -79,7 +82,8 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     /// <exception cref="FormatException">The endpoint is malformed.</exception>
     public ClientInvoker At(string endpoint) => _parent?.At(endpoint).Below(Keys) ?? _single.GetOrAdd(endpoint, static (endpoint, parent) =>
     {
-        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => known.Channel.Endpoint == endpoint)
+        // An ordered pool must not take a member's answer about itself for a sign that it has a quorum.
+        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => !parent.Pool.IsOrdered && known.Channel.Endpoint == endpoint)
             ?? new RoutedEndpoint(new Channel(endpoint, parent._channels), parent._log);
         return new ClientInvoker(parent, new EndpointPool([place], parent._probes, parent._channels, parent._log), parent.Keys);
     }, this);

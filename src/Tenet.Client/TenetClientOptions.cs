@@ -142,6 +142,9 @@ public sealed class TenetClientOptions
     /// <summary>True to let even a call without a deadline fail if the first login has no answer within <see cref="CallTimeout"/>, as etcdctl does.</summary>
     internal bool LimitsFirstLogin { get; set; }
 
+    /// <summary>True to call the first endpoint that has shown a quorum, and not all in turn.</summary>
+    internal bool OrdersEndpoints { get; set; }
+
     /// <summary>The files that <see cref="Tls"/> was made from, so that new connections read them again; null if there are none.</summary>
     internal ClientTls? TlsSource { get; set; }
 

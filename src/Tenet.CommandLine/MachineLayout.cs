@@ -25,8 +25,11 @@ internal static class MachineLayout
     public const string RootKey = "root.key";
     public const string RootCertificate = "root.crt";
 
-    /// <summary>The client URLs of all members, one on each line. This machine's come first.</summary>
+    /// <summary>The client URLs of this machine, and then those of the voters, one on each line.</summary>
     public const string Endpoints = "endpoints";
+
+    /// <summary>The client URLs of the standbys, one on each line.</summary>
+    public const string Standbys = "standbys";
 
     public static string Directory => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given ? given : SystemDirectory;
 }

@@ -32,8 +32,13 @@ internal sealed class MachineCertificates(PkiDirectory files, MemberOptions memb
     public void Trust(ClusterRecord record)
     {
         files.Write(MachineLayout.Ca, record.Ca.Certificate + record.OldCa?.Certificate);
-        IEnumerable<string> endpoints = member.AdvertiseClientUrls.Union(record.Machines.SelectMany(static machine => machine.ClientUrls).Order(StringComparer.Ordinal));
-        files.Write(MachineLayout.Endpoints, string.Concat(endpoints.Select(static url => url + "\n")));
+        files.Write(MachineLayout.Endpoints, Lines(member.AdvertiseClientUrls.Union(UrlsOf(standbys: false))));
+        files.Write(MachineLayout.Standbys, Lines(UrlsOf(standbys: true)));
+
+        IEnumerable<string> UrlsOf(bool standbys) =>
+            record.Machines.Where(machine => machine.Standby == standbys).SelectMany(static machine => machine.ClientUrls).Order(StringComparer.Ordinal);
+
+        static string Lines(IEnumerable<string> urls) => string.Concat(urls.Select(static url => url + "\n"));
     }
 
     /// <exception cref="CryptographicException">The CA cannot sign.</exception>

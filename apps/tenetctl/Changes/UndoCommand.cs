@@ -47,6 +47,10 @@ internal static class UndoCommand
             globals.Endpoints, globals.DiscoverySrv, globals.DiscoverySrvName, globals.InsecureDiscovery, globals.InsecureTransport,
             globals.InsecureSkipTlsVerify, globals.CaCert, globals.Cert, globals.Key, globals.User, globals.MaxRequestBytes,
         ];
+
+        // This machine's member may be down, and a command that names it would not go on to the others.
+        if (globals.OtherEndpoints.Count > 0)
+            flags = flags[1..];
         return flags.Where(IsOnCommandLine).Select(flag => $"--{flag.Name}={Quoted(RawText.Encode(ValueOf(flag, globals)))}");
     }
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Tenet.Client;
 using Tenet.Client.Calls;
-using Tenet.Protocol.Errors;
 
 namespace Tenet.Ctl.Connection;
 
@@ -27,7 +26,7 @@ internal sealed class BulkCalls(Session session, GlobalFlags flags)
             {
                 return await session.TryCallAsync(method, request, options ?? Options);
             }
-            catch (CallException refusal) when (FailureKinds.IsNotStarted(refusal) && !IsLearner(refusal) && HasTime(startedAt))
+            catch (CallException refusal) when (FailureKinds.IsNotStarted(refusal) && !FailureKinds.IsLearner(refusal) && HasTime(startedAt))
             {
                 await PauseAsync();
             }
@@ -37,6 +36,4 @@ internal sealed class BulkCalls(Session session, GlobalFlags flags)
     public bool HasTime(long startedAt) => Stopwatch.GetElapsedTime(startedAt) < _timeout;
 
     public Task PauseAsync() => Task.Delay(Pause, session.Cancellation);
-
-    private static bool IsLearner(CallException refusal) => refusal.Message == EtcdErrors.NotSupportedForLearner.Message;
 }

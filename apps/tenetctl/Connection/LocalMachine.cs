@@ -11,12 +11,14 @@ internal static class LocalMachine
     public static void Complete(GlobalFlags flags, string directory)
     {
         string pki = Path.Combine(directory, MachineLayout.Pki);
-        if (flags.DiscoverySrv.IsGiven || !File.Exists(Path.Combine(directory, MachineLayout.Configuration)) || Endpoints(flags, pki) is not [var own, ..] known)
+        if (flags.DiscoverySrv.IsGiven || !File.Exists(Path.Combine(directory, MachineLayout.Configuration)) || Urls(flags, pki, MachineLayout.Endpoints) is not [var own, ..] known)
             return;
+        string[] standbys = Urls(flags, pki, MachineLayout.Standbys);
         flags.OtherEndpoints = flags.Endpoints.IsGiven ? [] : known[1..];
+        flags.StandbyEndpoints = flags.Endpoints.IsGiven ? [] : [.. standbys.Except(known)];
         if (!flags.Endpoints.IsGiven)
             flags.Endpoints.Set(own);
-        else if (!flags.Endpoints.Value.All(endpoint => IsAmong(known, endpoint.Trim())))
+        else if (!flags.Endpoints.Value.All(endpoint => IsAmong([.. known, .. standbys], endpoint.Trim())))
             return;
 
         // The machines of a cluster reach each other directly, whatever proxy they have for backups.
@@ -36,11 +38,11 @@ internal static class LocalMachine
         return known.Contains(url) || url == $"https://127.0.0.1:{port}" || url == $"https://localhost:{port}";
     }
 
-    private static string[] Endpoints(GlobalFlags flags, string pki)
+    private static string[] Urls(GlobalFlags flags, string pki, string file)
     {
         try
         {
-            return File.ReadAllLines(Path.Combine(pki, MachineLayout.Endpoints));
+            return File.ReadAllLines(Path.Combine(pki, file));
         }
         catch (UnauthorizedAccessException denied) when (!flags.Endpoints.IsGiven && !flags.CaCert.IsGiven && !flags.Cert.IsGiven)
         {

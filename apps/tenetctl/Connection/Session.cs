@@ -49,13 +49,16 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>False for a command that expects some calls to fail, and explains the others itself.</summary>
     public bool WritesWarnings { get; set; } = true;
 
+    /// <summary>True for a command that knows what to do about a learner's refusal, which then gets no warning.</summary>
+    public bool ExpectsLearner { get; set; }
+
     /// <summary>The endpoints from DNS or from the flags, without white space.</summary>
     public IReadOnlyList<string> Endpoints { get; private init; } = [];
 
     /// <summary>The endpoints from <c>--endpoints</c>, without white space.</summary>
     public IReadOnlyList<string> NamedEndpoints => Named(_flags);
 
-    /// <summary>The same endpoints as the client uses them: those without a scheme have one if the flags ask for TLS.</summary>
+    /// <summary>The endpoints that the client uses, with the voters that it may go on to. Those without a scheme have one if the flags ask for TLS.</summary>
     public IReadOnlyList<string> Addresses => [.. _options.Endpoints];
 
     /// <summary>The user from the flags. Empty for a token, whose user only the cluster knows, and null if the flags name none.</summary>
@@ -66,7 +69,11 @@ internal sealed class Session : IAsyncDisposable
 
     /// <summary>Reads variables and flags, queries DNS if requested, and creates the client. It does not connect yet.</summary>
     /// <exception cref="CommandException">The flags contradict each other, or name something that does not exist.</exception>
-    public static async Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, params string[] knownVariables)
+    public static Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, params string[] knownVariables) => OpenAsync(flags, invocation, isForOneMember: false, knownVariables);
+
+    /// <summary>The same. On a machine of a cluster, calls go on to the other voters when its own member cannot answer, unless the command is about one member.</summary>
+    /// <exception cref="CommandException">The flags contradict each other, or name something that does not exist.</exception>
+    public static async Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, bool isForOneMember, params string[] knownVariables)
     {
         CommandConsole console = invocation.Console;
         IDictionary variables = Environment.GetEnvironmentVariables();
@@ -83,7 +90,7 @@ internal sealed class Session : IAsyncDisposable
         IReadOnlyList<string> endpoints = await EndpointDiscovery.FindAsync(flags, invocation) is { Count: > 0 } found ? found : Named(flags);
         TlsFiles tls = TlsFiles.Of(flags);
         UserFlags user = UserFlags.Of(flags, console);
-        return new(flags, invocation, Options(flags, endpoints, tls, user)) { Endpoints = endpoints };
+        return new(flags, invocation, Options(flags, isForOneMember ? endpoints : [.. endpoints, .. flags.OtherEndpoints], tls, user)) { Endpoints = endpoints };
     }
 
     /// <summary>Gets the same session for a single endpoint.</summary>
@@ -96,10 +103,10 @@ internal sealed class Session : IAsyncDisposable
     public TenetClient ClientFor(string endpoint, TlsFiles tls, UserFlags user) => Made(Options(_flags, [endpoint], tls, user));
 
     /// <summary>Creates another client for the same cluster, with its own connections. It writes no warnings.</summary>
-    public TenetClient AnotherClient() => Made(WithEndpoints(Endpoints));
+    public TenetClient AnotherClient() => Made(WithEndpoints(Addresses));
 
     /// <summary>Creates another client for the same cluster, without a user.</summary>
-    public TenetClient AnonymousClient() => Made(Options(_flags, Endpoints, TlsFiles.Of(_flags), new(null, null, null)));
+    public TenetClient AnonymousClient() => Made(Options(_flags, Addresses, TlsFiles.Of(_flags), new(null, null, null)));
 
     /// <summary>Sends a request within the command's timeout.</summary>
     /// <exception cref="CommandException">The call failed. The warning about it has been written.</exception>
@@ -155,7 +162,7 @@ internal sealed class Session : IAsyncDisposable
     private void Told(FailedAttempt attempt)
     {
         _failedMethod = attempt.Method;
-        if (!WritesWarnings)
+        if (!WritesWarnings || (ExpectsLearner && FailureKinds.IsLearner(attempt.Error)))
             return;
         // Streams are reopened without a warning.
         if (attempt.Method == WatchMethods.Watch.Path || attempt.Method == LeaseMethods.LeaseKeepAlive.Path)
@@ -197,6 +204,7 @@ internal sealed class Session : IAsyncDisposable
         {
             Endpoints = [.. endpoints.Select(
                 endpoint => secure && !endpoint.Contains("://", StringComparison.Ordinal) && !endpoint.StartsWith("unix", StringComparison.Ordinal) ? "https://" + endpoint : endpoint)],
+            OrdersEndpoints = endpoints.Count > 1 && flags.OtherEndpoints.Count > 0,
             Tls = tls?.Options,
             TlsSource = tls,
             Outgoing = flags.Outgoing,

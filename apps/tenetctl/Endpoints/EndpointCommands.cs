@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Google.Protobuf;
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
@@ -102,6 +103,7 @@ internal static class EndpointCommands
     private static async Task<EndpointHealth> ProbeAsync(Session session, string endpoint, Invocation invocation)
     {
         await using Session one = session.At(endpoint, invocation);
+        one.ExpectsLearner = true;
         long start = Stopwatch.GetTimestamp();
         string problem = "";
         try
@@ -111,6 +113,10 @@ internal static class EndpointCommands
         catch (CallException exception) when (exception.Message == EtcdErrors.PermissionDenied.Message)
         {
             // "Permission denied" also shows that the cluster has a quorum.
+        }
+        catch (CallException exception) when (FailureKinds.IsLearner(exception))
+        {
+            return await StandbyHealth.JudgeAsync(session, new(endpoint, Stopwatch.GetElapsedTime(start), CallErrors.Text(exception)));
         }
         catch (CallException exception)
         {

@@ -7,4 +7,7 @@ namespace Tenet.Ctl.Endpoints;
 internal sealed record EndpointHealth(string Endpoint, TimeSpan Took, string Error)
 {
     public bool IsHealthy => Error.Length == 0;
+
+    /// <summary>What is known of a standby's lag; null for any other member.</summary>
+    public string? Standby { get; init; }
 }

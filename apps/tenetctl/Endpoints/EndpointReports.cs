@@ -25,9 +25,9 @@ internal static class EndpointReports
             foreach (EndpointHealth health in list)
             {
                 if (health.IsHealthy)
-                    writer.Line($"{health.Endpoint} is healthy: successfully committed proposal: took = {GoDuration.Format(health.Took)}");
+                    writer.Line($"{health.Endpoint} is healthy: {health.Standby ?? "successfully committed proposal"}: took = {GoDuration.Format(health.Took)}");
                 else
-                    errors.Line($"{health.Endpoint} is unhealthy: failed to commit proposal: {health.Error}");
+                    errors.Line($"{health.Endpoint} is unhealthy: {health.Standby ?? $"failed to commit proposal: {health.Error}"}");
             }
         },
         Fields = writer =>

@@ -22,7 +22,7 @@ internal static class GetCommand
         {
             RangeRequest request = Request(flags, invocation.Arguments);
             PastMoment? moment = PastCalls.MomentOf(at, flags.Revision);
-            await using Session session = await Session.OpenAsync(globals, invocation);
+            await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: request.Serializable);
             using RangeAnswer answer = new();
             bool isArchived = moment is not null && await GoBackAsync(session, request, moment, answer);
             if (!isArchived)

@@ -16,10 +16,20 @@ internal static class KeepAliveStream
 
     /// <summary>Renews the lease once.</summary>
     /// <exception cref="CallException">The renewal failed.</exception>
-    public static async Task<LeaseKeepAliveResponse?> OnceAsync(ICallInvoker calls, long lease, CancellationToken cancellation)
+    public static async Task<LeaseKeepAliveResponse?> OnceAsync(ClientInvoker calls, long lease, CancellationToken cancellation)
     {
-        await using IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = calls.Duplex(LeaseMethods.LeaseKeepAlive, CallOptions.None, cancellation);
-        return await RenewAsync(call, lease, cancellation);
+        for (int attempt = 1; ; attempt++)
+        {
+            await using IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = calls.Duplex(LeaseMethods.LeaseKeepAlive, CallOptions.None, cancellation);
+            try
+            {
+                return await RenewAsync(call, lease, cancellation);
+            }
+            catch (CallException refusal) when (FailureKinds.IsLearner(refusal) && attempt < calls.Pool.Count)
+            {
+                // The next endpoint may be a voter.
+            }
+        }
     }
 
     /// <summary>Shows all renewals until the lease does not exist, it has expired without a response, or the server refuses.</summary>
@@ -62,6 +72,11 @@ internal static class KeepAliveStream
                 show(response);
                 await Task.Delay(life / 3, expiry.Token);
             }
+        }
+        catch (CallException end) when (FailureKinds.IsLearner(end))
+        {
+            if (calls.Pool.Count == 1)
+                throw;
         }
         catch (CallException end) when (end.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Unknown || calls.Credentials.IsRefusal(end.Message))
         {

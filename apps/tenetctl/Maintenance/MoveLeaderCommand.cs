@@ -18,7 +18,7 @@ internal static class MoveLeaderCommand
                 throw new CommandException(ExitCode.BadArguments, "move-leader command needs 1 argument");
             ulong target = MemberIdentifier.TryParse(invocation.Arguments[0], out string problem) ?? throw new CommandException(ExitCode.BadArguments, problem);
             await using Session session = await Session.OpenAsync(globals, invocation);
-            foreach (string endpoint in session.Endpoints)
+            foreach (string endpoint in globals.OtherEndpoints.Count > 0 ? await LeaderUrlsAsync(session) : session.Endpoints)
             {
                 await using Session one = session.At(endpoint, invocation);
                 StatusResponse status = await one.CallAsync(MaintenanceMethods.Status, new StatusRequest());
@@ -37,4 +37,11 @@ internal static class MoveLeaderCommand
             throw new CommandException(ExitCode.BadArguments, $"no leader endpoint given at [{string.Join(' ', session.Endpoints)}]");
         },
     };
+
+    private static async Task<IReadOnlyList<string>> LeaderUrlsAsync(Session session)
+    {
+        MemberListResponse list = await session.CallAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true });
+        StatusResponse status = await session.CallAsync(MaintenanceMethods.Status, new StatusRequest());
+        return [.. list.Members.Where(member => member.ID == status.Leader).SelectMany(static member => member.ClientURLs)];
+    }
 }

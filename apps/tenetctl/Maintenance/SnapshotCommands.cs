@@ -51,7 +51,7 @@ internal static class SnapshotCommands
             if (invocation.Arguments.Count != 1)
                 throw new CommandException(ExitCode.BadArguments, "snapshot save expects one argument <filename>");
             string path = invocation.Arguments[0];
-            await using Session session = await Session.OpenAsync(globals, invocation);
+            await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
             if (session.Endpoints.Count != 1)
                 throw new CommandException(ExitCode.Interrupted, $"snapshot must be requested to one selected node, not multiple [{string.Join(' ', session.Endpoints)}]");
             // There is no time limit for the transfer, unless the flag was given.

@@ -23,7 +23,7 @@ internal sealed record Sighting(string Url, SurveyedMember Facts, ResponseHeader
 /// <summary>Asks one endpoint. Each call is made once, where the client would repeat it until its deadline. So a member that is down costs no time.</summary>
 internal sealed class MemberQuestions(Session session, GlobalFlags globals)
 {
-    private static readonly ClientMethod<ReportRequest, MemberReport> ReportMethod = ClientMethod.Of<ReportRequest, MemberReport>("/tenetpb.Status/Report");
+    public static readonly ClientMethod<ReportRequest, MemberReport> ReportMethod = ClientMethod.Of<ReportRequest, MemberReport>("/tenetpb.Status/Report");
     private static readonly ClientMethod<EventsRequest, EventsResponse> EventsMethod = ClientMethod.Of<EventsRequest, EventsResponse>("/tenetpb.Usage/Events");
     private static readonly string[] TellingMetrics = ["etcd_server_has_leader", "tenet_build_info", Levels.Metric];
     private static readonly string[] NamingLabels = ["caller=\"", "prefix=\""];

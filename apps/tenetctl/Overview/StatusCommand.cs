@@ -38,11 +38,11 @@ internal static class StatusCommand
     {
         if (invocation.Arguments.Count > 0)
             throw new CommandException(ExitCode.BadArguments, "status command takes no arguments");
-        await using Session session = await Session.OpenAsync(globals, invocation);
+        await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
         if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Table or OutputFormat.Json))
             throw OutputFormats.Unsupported(session.Display.Format);
         MemberQuestions questions = new(session, globals);
-        MemberSearch search = new(questions, session.Addresses, globals.OtherEndpoints);
+        MemberSearch search = new(questions, session.Addresses, [.. globals.OtherEndpoints, .. globals.StandbyEndpoints]);
         HealthSurvey survey = await search.SurveyAsync();
         HealthVerdict verdict = ClusterVerdict.Of(survey);
         Show(session, survey, verdict);

@@ -44,7 +44,7 @@ internal sealed class IssueCommand(FlagSet flags)
         Permission[] permissions = [.. Permissions(_read, Permission.Types.Type.Read), .. Permissions(_written, Permission.Types.Type.Readwrite)];
         if (_output.Value.Length == 0 && (user.AsSpan().ContainsAny('/', '\\') || user.StartsWith('.')))
             throw new CommandException(ExitCode.BadArguments, "this user's name cannot name a directory: give --output");
-        ClusterRecord record = await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        string endpoints = await VotersAsync(session);
         if (permissions.Length > 0)
             await UnlessAsync(EtcdErrors.UserNameNotFound, CheckOtherRightsAsync(session, user));
         try
@@ -53,12 +53,20 @@ internal sealed class IssueCommand(FlagSet flags)
             IssueRequest request = new() { User = user, PublicKey = ByteString.CopyFrom(files.PublicKeyOf(user)), Seconds = (long)Math.Ceiling(_lifetime.Value.TotalSeconds) };
             IssueResponse issued = await IssueAsync(session, request, mayAdd: permissions.Length > 0);
             await GrantAsync(session, user, permissions);
-            return Written(user, files, files.Write(issued), string.Join(',', record.Machines.SelectMany(static machine => machine.ClientUrls).Order(StringComparer.Ordinal)));
+            return Written(user, files, files.Write(issued), endpoints);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(ExitCode.InputOutput, failure.Message, failure);
         }
+    }
+
+    private static async Task<string> VotersAsync(Session session)
+    {
+        // A cluster without a CA is refused here, before any file is made.
+        await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        MemberListResponse list = await session.AskAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true });
+        return string.Join(',', list.Members.Where(static member => !member.IsLearner).SelectMany(static member => member.ClientURLs).Order(StringComparer.Ordinal));
     }
 
     /// <summary>A script's unset variable must not open all keys.</summary>

@@ -51,7 +51,7 @@ internal static class SpaceCommand
             if (invocation.Arguments.Count > 1)
                 throw new CommandException(ExitCode.BadArguments, "usage command takes at most one argument, the prefix");
             SpaceRequest request = flags.RequestFor(invocation.Arguments is [var prefix] ? prefix : "");
-            await using Session session = await Session.OpenAsync(globals, invocation);
+            await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
             session.WritesWarnings = globals.Debug.Value;
             OutputFormat format = session.Display.Format;
             if (format is OutputFormat.Fields or OutputFormat.Protobuf)

@@ -52,7 +52,7 @@ internal static class PastCalls
         {
             return await read(new ClusterLink(session.Calls, session.Bounded, session.Cancellation)
             {
-                Endpoints = session.Addresses.Count > 1 ? [.. session.Addresses.Select(session.Calls.At)] : [session.Calls],
+                Endpoints = session.Endpoints.Count > 1 ? [.. session.Addresses.Select(session.Calls.At)] : [session.Calls],
                 IsSerializable = isSerializable,
                 Progress = text => progress.Show(PrintedText.Sentence(text)),
             });

@@ -107,8 +107,16 @@ internal sealed class WatchStream : IAsyncDisposable
         }
     }
 
-    private static bool MayGoOn(CallException exception) =>
-        exception.Code is StatusCode.Unavailable or StatusCode.Internal && exception.Message != EtcdErrors.NoLeader.Message;
+    private bool MayGoOn(CallException exception)
+    {
+        if (FailureKinds.IsLearner(exception))
+            return _calls.Pool.Count > 1;
+
+        // etcdctl ends here. But the user has not chosen this machine's member, and the others may have a leader.
+        if (exception.Message == EtcdErrors.NoLeader.Message)
+            return _calls.Pool is { IsOrdered: true, IsUnreachable: false };
+        return exception.Code is StatusCode.Unavailable or StatusCode.Internal;
+    }
 
     private async Task ServeAsync()
     {

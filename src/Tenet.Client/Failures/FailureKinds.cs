@@ -36,6 +36,9 @@ internal static class FailureKinds
     /// <summary>True if the member has not executed the request, and may do so later.</summary>
     public static bool IsNotStarted(CallException failure) => s_notStarted.Contains(failure.Message);
 
+    /// <summary>True if a learner has refused the request. For a stream, Tenet adds advice to etcd's text.</summary>
+    public static bool IsLearner(CallException failure) => failure.Message.StartsWith(EtcdErrors.NotSupportedForLearner.Message, StringComparison.Ordinal);
+
     public static bool IsDenied(CallException failure) => failure.Code is StatusCode.PermissionDenied or StatusCode.Unauthenticated || s_denied.Contains(failure.Message);
 
     /// <summary>True if the failure is a state of the network or the member, and no answer to the request.</summary>

@@ -12,6 +12,9 @@ internal sealed class EndpointPool
     /// <summary>An endpoint that has sent nothing for longer may be frozen.</summary>
     public const long QuietMillisecondsMax = 1000;
 
+    /// <summary>In an ordered pool, the next endpoint is probed too when a probe has taken this long.</summary>
+    private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(400);
+
     private readonly ChannelOptions _options;
     private readonly ILogger _log;
     private readonly EndpointProbes _probes;
@@ -31,6 +34,9 @@ internal sealed class EndpointPool
     }
 
     public int Count => _asked.Length;
+
+    /// <summary>True if calls go to the first endpoint that is ready. A new connection must then show a quorum, because a write cannot be repeated elsewhere.</summary>
+    public bool IsOrdered { get; init; }
 
     /// <summary>Keeps the endpoints up to date; null if they are not updated automatically.</summary>
     public EndpointSource? Source { get; set; }
@@ -76,7 +82,7 @@ internal sealed class EndpointPool
     public RoutedEndpoint? TryNext(long since)
     {
         RoutedEndpoint[] asked = _asked;
-        uint start = Interlocked.Increment(ref _next);
+        uint start = IsOrdered ? 0 : Interlocked.Increment(ref _next);
         RoutedEndpoint? lastResort = null;
         bool expectsBetter = false;
         for (uint i = 0; i < (uint)asked.Length; i++)
@@ -86,9 +92,11 @@ internal sealed class EndpointPool
             if (isOpen && (asked.Length == 1 || (candidate.IsSound(since - QuietMillisecondsMax) && !IsUnidentified(candidate))))
                 return candidate;
             expectsBetter |= !candidate.IsFailing;
-            if (isOpen && !candidate.IsSilent)
+            if (isOpen && !candidate.IsSilent && !(IsOrdered && candidate.IsLearner))
                 lastResort ??= candidate;
             _probes.StartIfDue(candidate, this);
+            if (IsOrdered && !candidate.IsFailing && !candidate.IsProbedFor(s_headStart))
+                return null;
         }
 
         // All have failed. A member that still speaks can answer serializable reads, and can say what is wrong.
@@ -98,7 +106,7 @@ internal sealed class EndpointPool
     /// <summary>Connects without waiting for the end of a pause: a new call should find at once that an outage is over.</summary>
     public void ConnectNow()
     {
-        foreach (RoutedEndpoint endpoint in _asked.Where(static one => !one.Channel.IsConnected))
+        foreach (RoutedEndpoint endpoint in _asked.Where(one => !one.Channel.IsConnected && (!IsOrdered || one.IsFailing)))
             _probes.Start(endpoint, this);
     }
 
@@ -122,6 +130,8 @@ internal sealed class EndpointPool
     /// <summary>The time until the next probe may start; infinite if all endpoints are being probed.</summary>
     public TimeSpan RestOfAll()
     {
+        if (IsOrdered)
+            return s_headStart / 8;
         if (_asked.Where(static one => !one.IsProbed).Min(static one => (long?)one.RestsUntil) is not { } soonest)
             return Timeout.InfiniteTimeSpan;
         long now = _options.Time.Milliseconds();

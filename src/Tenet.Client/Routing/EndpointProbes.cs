@@ -85,7 +85,7 @@ internal sealed class EndpointProbes(ServiceCheck service, TimeProvider time)
 
     private bool NeedsServiceCheck(RoutedEndpoint endpoint, EndpointPool pool, bool hasConnected)
     {
-        if (pool.IsForeign(endpoint))
+        if (pool.IsForeign(endpoint) || (pool.IsOrdered && hasConnected))
             return true;
         if (pool.Count == 1)
             return false;

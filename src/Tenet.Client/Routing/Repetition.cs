@@ -106,7 +106,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
             invoker.Pool.Probe(endpoint);
     }
 
-    private bool IsLearner(CallException failure) => failure.Message == EtcdErrors.NotSupportedForLearner.Message && invoker.Pool.Count > 1;
+    private bool IsLearner(CallException failure) => FailureKinds.IsLearner(failure) && invoker.Pool.Count > 1;
 
     /// <summary>True if the request was certainly not executed, and any call may try again until its deadline.</summary>
     private bool IsObstacle(CallException failure) =>
@@ -114,7 +114,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
         || IsLearner(failure)
         || (failure.Message == LimitErrors.NotAudited.Message && invoker.Pool.Count > 1)
         || (options.RequiresLeader && failure.Message == EtcdErrors.NoLeader.Message)
-        || (options.Waits && FailureKinds.IsNotStarted(failure) && failure.Message != EtcdErrors.NotSupportedForLearner.Message);
+        || (options.Waits && FailureKinds.IsNotStarted(failure) && !FailureKinds.IsLearner(failure));
 
     private bool MayRepeat(CallException failure)
     {

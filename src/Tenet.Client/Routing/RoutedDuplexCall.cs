@@ -96,7 +96,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
     /// <summary>Records why this call ended, for later calls: a failed endpoint pauses, a refused token is replaced.</summary>
     public void RecordEnd(CallException failure)
     {
-        if (failure.Code == StatusCode.Unavailable && !_invoker.IsDisposed)
+        if ((failure.Code == StatusCode.Unavailable || FailureKinds.IsLearner(failure)) && !_invoker.IsDisposed)
             _endpoint!.Failed(failure);
         if (_invoker.Credentials.IsRefusal(failure.Message))
             _invoker.Credentials.Forget(_token);

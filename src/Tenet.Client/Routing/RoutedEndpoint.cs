@@ -42,6 +42,9 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     /// <summary>The last failure; null if it has answered since.</summary>
     public CallException? LastFailure { get; private set; }
 
+    /// <summary>True if its last failure was the refusal of a learner.</summary>
+    public bool IsLearner => LastFailure is { } failure && FailureKinds.IsLearner(failure);
+
     /// <summary>The cluster ID in its last answer; 0 if none is known.</summary>
     public ulong ClusterId
     {
@@ -78,6 +81,9 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
 
     /// <summary>True if the last probe or the running one has waited this long, and nothing has arrived since. Unlike <see cref="IsSilent"/>, it needs no connection.</summary>
     public bool IgnoresProbes(TimeSpan patience) => _channel.LastHeard < Volatile.Read(ref _ignoredProbeAt) || (IsProbed && HasIgnoredProbe(patience));
+
+    /// <summary>True if a probe runs, and has done so for this long.</summary>
+    public bool IsProbedFor(TimeSpan time) => IsProbed && Now - Volatile.Read(ref _probedAt) >= time.TotalMilliseconds;
 
     public bool TryBeginProbe(bool connects)
     {

@@ -61,7 +61,7 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
         credentials.TryGet(out string? token);
         try
         {
-            return await ReadAsync(endpoint.Channel, token).ConfigureAwait(false);
+            return await (options.OrdersEndpoints ? ListMembersAsync(endpoint.Channel, token) : ReadAsync(endpoint.Channel, token)).ConfigureAwait(false);
         }
         catch (CallException refusal) when (!FailureKinds.IsTemporary(refusal))
         {
@@ -100,6 +100,10 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
             return (await channel.UnaryAsync(KvMethods.Txn, s_emptyWrite, Limited, token, CancellationToken.None).ConfigureAwait(false)).Header ?? new();
         }
     }
+
+    /// <summary>Every user may ask this. So a check of each new connection leaves no denials in the audit log.</summary>
+    private async Task<ResponseHeader> ListMembersAsync(Channel channel, string? token) =>
+        (await channel.UnaryAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true }, Limited, token, CancellationToken.None).ConfigureAwait(false)).Header ?? new();
 
     private async Task<ResponseHeader> ReadAsync(Channel channel, string? token)
     {

@@ -10,11 +10,14 @@ internal static class StreamEnds
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
 
     /// <summary>True if a stream that ended like this may be opened again.</summary>
-    public static bool MayReopen(CallException end, ClientInvoker invoker) => !invoker.IsDisposed &&
+    public static bool MayReopen(CallException end, ClientInvoker invoker) => !invoker.IsDisposed && !IsAtOnlyLearner(end, invoker) &&
         (end.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled
          || end.Message == EtcdErrors.NotCapable.Message
-         || (end.Message == EtcdErrors.NotSupportedForLearner.Message && invoker.Pool.Count > 1)
+         || FailureKinds.IsLearner(end)
          || invoker.Credentials.IsRefusal(end.Message));
+
+    /// <summary>True if the only endpoint is a learner. A standby stays one, so the stream's owner would wait for ever.</summary>
+    private static bool IsAtOnlyLearner(CallException end, ClientInvoker invoker) => FailureKinds.IsLearner(end) && invoker.Pool.Count == 1;
 
     /// <summary>Waits before a stream is opened again. The wait grows with each failure in a row.</summary>
     public static Task PauseAsync(int failures, TimeProvider time, CancellationToken cancellation) => Task.Delay(Pause(failures), time, cancellation);

@@ -78,7 +78,7 @@ internal sealed class AuditLog : IDisposable
     /// <summary>True if the error is known to mean that nothing has changed.</summary>
     public static bool ChangesNothing(EtcdError failure) =>
         failure.Code is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or StatusCode.FailedPrecondition or StatusCode.OutOfRange
-        || failure == EtcdErrors.TooManyRequests || failure == LimitErrors.NotAudited || failure == MemberErrors.ProposalDropped;
+        || failure == EtcdErrors.TooManyRequests || failure == LimitErrors.NotAudited || failure == MemberErrors.ProposalDropped || failure == MemberErrors.LearnerIsUnavailable;
 
     /// <summary>Begins a line with the fields that all requests have.</summary>
     public AuditLine Begin(string method, string address, string? certificate, string? user, string outcome)

@@ -69,6 +69,12 @@ internal static class MemberErrors
     /// <summary>A standby stays a learner. To give it a vote, restart it without <c>--standby</c>.</summary>
     public static EtcdError IsStandby { get; } = new(StatusCode.FailedPrecondition, "etcdserver: this learner is a standby: restart it without --standby to promote it");
 
+    /// <summary>A learner's refusal with the code of etcd 3.5, which the clients of that version expect. Nothing was executed. Call a voter.</summary>
+    public static EtcdError LearnerIsUnavailable { get; } = new(StatusCode.Unavailable, EtcdErrors.NotSupportedForLearner.Message);
+
+    /// <summary>A learner serves no watch and no keep-alive. Clients open the stream again at their next endpoint, so give them a voter.</summary>
+    public static EtcdError StreamNeedsVoter { get; } = new(StatusCode.Unavailable, $"{EtcdErrors.NotSupportedForLearner.Message}: call a voter");
+
     /// <summary>That member would refuse a change that the others apply. Add learners one at a time.</summary>
     public static EtcdError OneLearnerOnly(string id, string version) => new(
         EtcdErrors.TooManyLearners.Code,

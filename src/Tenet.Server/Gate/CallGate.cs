@@ -58,7 +58,9 @@ internal sealed class CallGate(
         using OpenCalls.Call watched = open.Add(route, request, context);
         try
         {
-            Enter(context, "stream", allowedForLearner: request is SnapshotRequest);
+            if (request is null && IsLearner(cluster.Current))
+                await Task.Delay(LearnerRefusals.StreamDelay, member.Clock, context.Cancellation);
+            Enter(context, "stream", request);
             bool needsLeader = RequireLeader(context);
             if (request is null)
                 requests.Access.IdentifyEarly(context);
@@ -103,8 +105,14 @@ internal sealed class CallGate(
         return null;
     }
 
-    private static bool IsAllowedForLearner(IMessage request) =>
-        request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest or BackupStatusRequest;
+    private bool IsAllowedForLearner(string type, IMessage? request) => request switch
+    {
+        RangeRequest range => range.Serializable && type == "unary",
+
+        // A standby stays a learner, and commands for all members must not fail for as long.
+        DefragmentRequest or HashKVRequest => member.Options.IsStandby,
+        _ => request is StatusRequest or SnapshotRequest or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest or BackupStatusRequest,
+    };
 
     private async Task WithLeaderAsync(Route route, CallContext context, Func<CallContext, Task> handler)
     {
@@ -137,7 +145,7 @@ internal sealed class CallGate(
             {
                 // A member that refuses all else still says why. But without its database it knows no users, and would take everybody for root.
                 if (request is not ReportRequest || !healing.HasDatabase || state.Stopping)
-                    Enter(context, "unary", IsAllowedForLearner(request));
+                    Enter(context, "unary", request);
                 RequireLeader(context);
                 if (isAudited && audit!.IsStrictFor(route, request))
                     await audit.RecordBeforeAsync(route, request, context);
@@ -185,7 +193,7 @@ internal sealed class CallGate(
         }
     }
 
-    private void Enter(CallContext context, string type, bool allowedForLearner)
+    private void Enter(CallContext context, string type, IMessage? request)
     {
         if (state.Stopping)
             throw EtcdErrors.Stopped.ToException();
@@ -196,10 +204,10 @@ internal sealed class CallGate(
         ClusterView members = cluster.Current;
         if (members.ClusterVersion is null)
             throw EtcdErrors.NotCapable.ToException();
-        if (!allowedForLearner && IsLearner(members))
-            throw EtcdErrors.NotSupportedForLearner.ToException();
 
         string version = context.RequestHeader(ApiVersionHeader) ?? "unknown";
+        if (IsLearner(members) && !IsAllowedForLearner(type, request))
+            throw (request is null ? MemberErrors.StreamNeedsVoter : LearnerRefusals.OfCall(version, members.ClusterVersion)).ToException();
         if (version.Contains('\uFFFD', StringComparison.Ordinal))
             throw EtcdErrors.InvalidClientApiVersion.ToException();
         member.Metrics.ClientRequests.With(type, LabelOf(version)).Increment();

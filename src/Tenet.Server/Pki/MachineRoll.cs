@@ -67,6 +67,9 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
     /// <exception cref="RefusalException">A change is refused.</exception>
     public async Task KeepAsync(RecordedMachine own, ClusterRecord newest, CancellationToken cancellation)
     {
+        // A standby that has taken over keeps its flag for the way back.
+        if (own.Standby && data.Members.Current.Find(member.MemberId) is { IsLearner: false })
+            own = new RecordedMachine(own) { Standby = false };
         ClusterRecord wanted = newest.Clone();
         Keep(wanted);
         if (!wanted.Equals(Applied))

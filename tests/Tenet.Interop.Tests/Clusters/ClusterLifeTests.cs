@@ -124,8 +124,9 @@ public sealed class ClusterLifeTests
     private static async Task RefusesWhatLearnersRefuseAsync(Cluster cluster, ClusterMember learner)
     {
         Assert.Equal("x", (await Services.ReadAsync(learner, "before/1", serializable: true))?[..1]);
-        // The code changed with etcd 3.6.
-        (int, string) refusal = (learner.Binary.IsEtcd35 ? 14 : 9, "etcdserver: rpc not supported for learner");
+        // The code changed with etcd 3.6. This client names no version, so Tenet goes by the cluster's.
+        bool isOld = learner.Binary.IsEtcd ? learner.Binary.IsEtcd35 : (await learner.Client.StatusAsync()).Value.StorageVersion.StartsWith("3.5", StringComparison.Ordinal);
+        (int, string) refusal = (isOld ? 14 : 9, "etcdserver: rpc not supported for learner");
         GrpcReply<PutResponse> put = await learner.Client.PutAsync("through", "a learner");
         Assert.Equal(refusal, (put.Status, put.Text));
         GrpcReply<MemberListResponse> list = await learner.Client.MembersAsync();
