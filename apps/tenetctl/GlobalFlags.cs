@@ -46,11 +46,11 @@ internal sealed class GlobalFlags
     /// <summary>Says whether the endpoints are reached through a web proxy.</summary>
     public Outgoing Outgoing { get; set; } = Outgoing.OfProcess;
 
-    /// <summary>The other voters that this machine knows, if the user has named no endpoint.</summary>
+    /// <summary>The voters that calls go on to after this machine's member, if the user has named no endpoint.</summary>
     public IReadOnlyList<string> OtherEndpoints { get; set; } = [];
 
-    /// <summary>The standbys that this machine knows, if the user has named no endpoint.</summary>
-    public IReadOnlyList<string> StandbyEndpoints { get; set; } = [];
+    /// <summary>All other members that this machine knows, if the user has named no endpoint.</summary>
+    public IReadOnlyList<string> KnownEndpoints { get; set; } = [];
 
     public Flag<IReadOnlyList<string>> Endpoints { get; }
 

@@ -109,6 +109,9 @@ internal sealed class TakeOver
         ulong cluster = Convert.ToUInt64(origin.Cluster, 16);
         machine.Files.Store(Successions.After(record, own, new RecordedSuccession { ClusterId = cluster, TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), StandbyKey = own.Key }));
         machine.Files.Store(new FoundingMark(cluster, ""));
+
+        // Until the member serves, tenetctl would go on to the former voters.
+        machine.Certificates.Trust(machine.Files.Record!);
     }
 
     private void Say(string line)

@@ -14,8 +14,8 @@ internal static class LocalMachine
         if (flags.DiscoverySrv.IsGiven || !File.Exists(Path.Combine(directory, MachineLayout.Configuration)) || Urls(flags, pki, MachineLayout.Endpoints) is not [var own, ..] known)
             return;
         string[] standbys = Urls(flags, pki, MachineLayout.Standbys);
-        flags.OtherEndpoints = flags.Endpoints.IsGiven ? [] : known[1..];
-        flags.StandbyEndpoints = flags.Endpoints.IsGiven ? [] : [.. standbys.Except(known)];
+        flags.OtherEndpoints = flags.Endpoints.IsGiven || HasLeft(pki) ? [] : known[1..];
+        flags.KnownEndpoints = flags.Endpoints.IsGiven ? [] : [.. known.Union(standbys).Skip(1)];
         if (!flags.Endpoints.IsGiven)
             flags.Endpoints.Set(own);
         else if (!flags.Endpoints.Value.All(endpoint => IsAmong([.. known, .. standbys], endpoint.Trim())))
@@ -30,6 +30,10 @@ internal static class LocalMachine
         flags.Cert.Set(Path.Combine(pki, MachineLayout.RootCertificate));
         flags.Key.Set(Path.Combine(pki, MachineLayout.RootKey));
     }
+
+    /// <summary>The others that such a machine knows may be a fork that still accepts writes.</summary>
+    private static bool HasLeft(string pki) =>
+        ((string[])[MachineLayout.Superseded, MachineLayout.Removed, MachineLayout.Clone]).Any(verdict => File.Exists(Path.Combine(pki, verdict)));
 
     private static bool IsAmong(string[] known, string endpoint)
     {

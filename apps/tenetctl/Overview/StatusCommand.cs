@@ -42,7 +42,7 @@ internal static class StatusCommand
         if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Table or OutputFormat.Json))
             throw OutputFormats.Unsupported(session.Display.Format);
         MemberQuestions questions = new(session, globals);
-        MemberSearch search = new(questions, session.Addresses, [.. globals.OtherEndpoints, .. globals.StandbyEndpoints]);
+        MemberSearch search = new(questions, session.Addresses, globals.KnownEndpoints);
         HealthSurvey survey = await search.SurveyAsync();
         HealthVerdict verdict = ClusterVerdict.Of(survey);
         Show(session, survey, verdict);

@@ -44,6 +44,10 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         return TokenIn(member.Log);
     }
 
+    /// <summary>Waits until a file of its directory pki has the other machine's client URL.</summary>
+    public Task ListsAsync(string file, Installed other) =>
+        Eventually.TrueAsync($"{file} has {other.Url}", () => File.Exists(this[$"pki/{file}"]) && File.ReadAllLines(this[$"pki/{file}"]).Contains(other.Url));
+
     public RunningProgram StartControl(params string[] command) => RunningProgram.Start(Binaries.Built("tenetctl") with { Variables = Variables }, command);
 
     public Task<ToolResult> TryControlAsync(params string[] command) => RunAsync("tenetctl", command);

@@ -50,7 +50,7 @@ public sealed class MachineAuditTests
         await using Installed first = new("n1");
         await using Installed second = new("n2");
         await second.ServeAsync("join", await first.ServeAsync("init", "--audit-log", first[Log]), "--standby", "--audit-log", second[Log]);
-        await Eventually.TrueAsync("it is in the record", () => File.ReadAllLines(first["pki/standbys"]).Contains(second.Url));
+        await first.ListsAsync("standbys", second);
         await second.Member!.StopAsync();
         await first.ControlAsync("member", "remove", await FieldsAsync(first, "member/add", "ok", "target_member"));
 

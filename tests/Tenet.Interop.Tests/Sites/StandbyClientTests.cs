@@ -73,10 +73,12 @@ public sealed class StandbyClientTests : IAsyncLifetime
         Assert.Matches(@"is unhealthy: this standby is \d\d+ s behind", health.Errors);
 
         await _standby.Member!.KillAsync();
+        Assert.Equal(0, (await _standby.RunAsync("tenet", "take-over", "--no-start")).ExitCode);
+        Assert.Equal([_standby.Url], await File.ReadAllLinesAsync(_standby["pki/endpoints"]));
         await _standby.ServeAsync("take-over");
         Assert.Equal(_standby.Url, await IssueAsync());
         await _voters[1].ServeAsync("join", Installed.TokenIn(await _standby.ControlAsync("token", "create")));
-        await ListsAsync(_voters[1], "endpoints", _standby);
+        await _voters[1].ListsAsync("endpoints", _standby);
     }
 
     [Fact]
@@ -108,13 +110,14 @@ public sealed class StandbyClientTests : IAsyncLifetime
             ToolResult result = await own.TryControlAsync([.. command.Split(' '), "--command-timeout=3s"]);
             Assert.True(result is { ExitCode: not 0, Output: "" }, $"{command}: {result}");
         }
+
+        // After a take-over, the others would be a fork.
+        await File.WriteAllTextAsync(own["pki/superseded"], "1");
+        Assert.Equal(1, (await own.TryControlAsync("put", "key", "lost", "--command-timeout=3s")).ExitCode);
     }
 
     private static Task PrintsAsync(RunningProgram program, string text) =>
         Eventually.TrueAsync($"{program.Binary} prints {text}", complaint => Task.FromResult(program.Log.Contains(text, StringComparison.Ordinal) || complaint.Note(program.Log)));
-
-    private static Task ListsAsync(Installed machine, string file, Installed listed) =>
-        Eventually.TrueAsync($"{file} has {listed.Url}", () => File.ReadAllLines(machine[$"pki/{file}"]).Contains(listed.Url));
 
     private async Task<string> IssueAsync() =>
         (string)JsonNode.Parse(await _standby.ControlAsync("user", "issue", "app", "--prefix=/app/", "--output", _standby["app"], "-w", "json"))!["endpoints"]!;
@@ -125,6 +128,6 @@ public sealed class StandbyClientTests : IAsyncLifetime
         foreach (Installed voter in _voters[1..voters])
             await voter.ServeAsync("join", token);
         await _standby.ServeAsync("join", token, "--standby");
-        await ListsAsync(_voters[voters - 1], "standbys", _standby);
+        await _voters[voters - 1].ListsAsync("standbys", _standby);
     }
 }
