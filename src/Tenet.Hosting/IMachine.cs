@@ -1,3 +1,4 @@
+using Tenet.Foundation.Certificates;
 using Tenet.Server;
 using Tenet.Transport.Tls;
 
@@ -10,6 +11,9 @@ internal interface IMachine
 
     /// <summary>Answers joining and returning machines at the peer URLs.</summary>
     SideProtocol Joining { get; }
+
+    /// <summary>Gets what the newest record of this machine revokes; null if it has none. Any thread.</summary>
+    Func<IRevokedCertificates?> Revoked { get; }
 
     /// <summary>Gets each member as soon as it runs, which may be long before it has a quorum.</summary>
     void Attach(Member member);

@@ -44,7 +44,6 @@ public sealed class Member : IAsyncDisposable
         Watch = new WatchService(local, engine.State, engine.Environment.Completions, data.Watches, requests, audit);
         Lease = new LeaseService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data.Lessor, requests);
         Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, engine.Environment.Questions, data, requests, engine.Environment.Audit);
-        Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests);
         Maintenance = new MaintenanceService(local, engine.State, engine.Healing, data, requests, tasks.Defragmentation, audit);
         Lock = new LockService(BeginRecipe);
         Election = new ElectionService(BeginRecipe);
@@ -71,7 +70,9 @@ public sealed class Member : IAsyncDisposable
         RecordChanges records = new(local, engine.Environment, engine.Healing, data.Members, requests);
         Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
         Addresses = new MemberAddresses(local, engine.State, engine.Environment.Peers, data.Members, (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
-        Pki = new PkiService(local.Clock, data.Auth, records, Machines);
+        Revoker = new CertificateRevoker(local, engine.Environment, data, requests, records, Machines);
+        Pki = new PkiService(local.Clock, data.Auth, records, Machines, Revoker);
+        Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests, Revoker);
         Quotas = new QuotaService(local, data.Store, requests, records);
         Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads, () => tasks.LeaderWatch.IsLeaderless);
         Findings = new MemberFindings(local, FindingRules.Of(engine));
@@ -174,6 +175,8 @@ public sealed class Member : IAsyncDisposable
     internal ChangesService Changes { get; }
 
     internal PkiService Pki { get; }
+
+    internal CertificateRevoker Revoker { get; }
 
     internal QuotaService Quotas { get; }
 

@@ -83,6 +83,7 @@ internal sealed class MemberEngine
         UpkeepMetrics.Register(member, Data.Store, Requests);
         Audit.AuditLog.Register(member.Metrics.Registry, environment.Audit);
         GrowthMetrics.Register(member.Metrics.Registry, Tasks.Growth, Requests.Access);
+        PkiMetrics.Register(member.Metrics.Registry, Data.Members.Record);
         AbsentParts.Register(member.Metrics.Registry);
         Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
         Votes = new VoteRule(member, State, Healing, Witnesses, Histories, Data.Members);

@@ -62,6 +62,8 @@ public static class ServiceMethods
             Unary<CreateTokenRequest, CreateTokenResponse>(gate, Routes.PkiCreateToken, member.Pki.CreateToken),
             Unary<RevokeTokenRequest, ClusterRecord>(gate, Routes.PkiRevokeToken, member.Pki.RevokeToken),
             Unary<IssueRequest, IssueResponse>(gate, Routes.PkiIssue, member.Pki.Issue),
+            Unary<RevokeRequest, Enforcement>(gate, Routes.PkiRevoke, member.Pki.Revoke),
+            Unary<RevokeRequest, Enforcement>(gate, Routes.PkiCheckRevoke, member.Pki.CheckRevoke),
             Unary<RotateRequest, ClusterRecord>(gate, Routes.PkiRotate, member.Pki.Rotate),
             Unary<RetireRequest, ClusterRecord>(gate, Routes.PkiRetire, member.Pki.Retire),
             Stream<ArchivedRangeRequest, ArchivedRangeResponse>(gate, Routes.ArchivedRange, member.ArchivedRanges.ArchivedRange, ProtobufCodec<ArchivedRangeResponse>.Instance),

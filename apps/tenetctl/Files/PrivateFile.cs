@@ -49,11 +49,19 @@ internal sealed class PrivateFile : IDisposable
     public FileStream Stream { get; }
 
     /// <exception cref="IOException">The file cannot be synced or renamed.</exception>
-    public void Commit()
+    public void Commit() => Commit(this);
+
+    /// <exception cref="IOException">A file cannot be synced or renamed.</exception>
+    public static void Commit(params PrivateFile[] files)
     {
-        Stream.Flush(flushToDisk: true);
-        Stream.Dispose();
-        File.Move(_partPath, _path, overwrite: true);
+        foreach (PrivateFile file in files)
+        {
+            file.Stream.Flush(flushToDisk: true);
+            file.Stream.Dispose();
+        }
+
+        foreach (PrivateFile file in files)
+            File.Move(file._partPath, file._path, overwrite: true);
     }
 
     public void Dispose()

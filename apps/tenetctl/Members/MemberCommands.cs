@@ -38,8 +38,10 @@ internal static class MemberCommands
         {
             ulong member = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
             await using Session session = await Session.OpenAsync(globals, invocation);
+            var unenforcing = await Pki.RevocationWarnings.ForeseeAsync(session, globals, user: "");
             MemberRemoveResponse response = await session.CallAsync(ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = member });
             session.Display.Show(MemberReports.Removed(member, response, session.Display.IsHex));
+            Pki.RevocationWarnings.Write(session, unenforcing.IntersectBy(response.Members.Select(static left => left.Name), static other => other.Name));
             return ExitCode.Success;
         },
     };

@@ -18,7 +18,7 @@ internal static class CaCommands
     public static Command Create(GlobalFlags globals) =>
         new Command("ca <subcommand>", "Shows and changes the CA of tenet init") { Group = CommandGroups.Authentication }.Add(Status(globals), Rotate(globals), Retire(globals));
 
-    private static Command Status(GlobalFlags globals) => new("status", "Shows the trusted CAs, and who has certificates of each")
+    private static Command Status(GlobalFlags globals) => new("status", "Shows the trusted CAs, who has certificates of each, and when they expire")
     {
         CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(PkiCalls.Status, new PkiStatusRequest()))),
@@ -29,7 +29,7 @@ internal static class CaCommands
         Description = """
             Makes a new CA, without an outage, and revokes all tokens.
 
-            The members get new certificates within seconds. Clients go on working with their old files. If no user has a certificate of the
+            The members get new keys and certificates within seconds. Clients go on working with their old files. If no user has a certificate of the
             old CA, it is retired by itself. Otherwise run `user issue` for those users, hand out the files, and run `ca retire`.
             """,
         CheckArguments = PkiCalls.NoArguments,
@@ -63,6 +63,16 @@ internal static class CaCommands
     private static IEnumerable<string> UsersOf(RecordedCa ca) =>
         ca.Users.Select(user => ca.ShortLived.Any(issued => issued.User == user && issued.Expires < DateTimeOffset.UtcNow.ToUnixTimeSeconds()) ? $"{user} (expired)" : user);
 
+    private static IEnumerable<(string User, string Serial, long Expires)> CertificatesOf(ClusterRecord record) =>
+        from user in RecordedUser.AllOf(record)
+        from issued in user.Certificates
+        select (user.Name, Convert.ToHexStringLower(issued.Serial.Span), issued.Expires);
+
+    private static IEnumerable<string> WithOldKeys(ClusterRecord record) =>
+        record.Machines.Where(machine => record.MachineKeys.Any(known => known.Key == machine.Key && known.Ca != record.Ca.Pin)).Select(static machine => machine.Name);
+
+    private static string EndText(long expires) => $"{(expires < DateTimeOffset.UtcNow.ToUnixTimeSeconds() ? "expired" : "expires")} {PkiCalls.TimeText(expires)}";
+
     private static string Names(IEnumerable<string> names) => string.Join(", ", names.Select(static name => PrintedText.Name(name)).DefaultIfEmpty("none"));
 
     private static string NextStep(ClusterRecord record, RecordedCa old)
@@ -84,6 +94,10 @@ internal static class CaCommands
             {
                 foreach ((string role, RecordedCa ca) in trusted)
                     writer.Line($"{role} CA {ca.Pin[..PinDigits]}, expires {PkiCalls.TimeText(ca.Expires)}\n  members: {Names(MembersOf(record, ca))}\n  users: {Names(UsersOf(ca))}");
+                foreach ((string user, string serial, long expires) in CertificatesOf(record))
+                    writer.Line($"user {PrintedText.Name(user)}: {EndText(expires)}, serial {(serial.Length > 0 ? serial : "not recorded")}");
+                if (WithOldKeys(record).Any())
+                    writer.Line($"These machines have their keys from an earlier CA, until they run and all are upgraded: {Names(WithOldKeys(record))}.");
                 if (record.OldCa is { } old)
                     writer.Line(NextStep(record, old));
             },
@@ -98,6 +112,10 @@ internal static class CaCommands
                     json.EndObject();
                 }
 
+                json.Name("certificates").BeginArray();
+                foreach ((string user, string serial, long expires) in CertificatesOf(record))
+                    json.BeginObject().Name("user").Text(user).Name("serial").Text(serial).Name("expires").Text(PkiCalls.TimeText(expires)).EndObject();
+                WriteNames(json.EndArray().Name("old_keys"), WithOldKeys(record));
                 json.EndObject();
             },
         };

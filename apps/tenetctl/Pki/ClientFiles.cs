@@ -10,6 +10,9 @@ namespace Tenet.Ctl.Pki;
 /// <summary>The directory with a user's key, certificate and CA. The files have the names of a Kubernetes TLS Secret.</summary>
 internal sealed class ClientFiles(string directory) : IDisposable
 {
+    /// <summary>Certificates are no secrets. A client that was given the directory and the key can go on reading them.</summary>
+    private const UnixFileMode Readable = FilePermissions.Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
     public string Ca => Path.Combine(directory, "ca.crt");
@@ -18,14 +21,15 @@ internal sealed class ClientFiles(string directory) : IDisposable
 
     public string Key => Path.Combine(directory, "tls.key");
 
-    /// <summary>Gets the public key. An existing key stays, so a running client never reads a key and a certificate that do not fit.</summary>
+    /// <summary>Gets the public key. It is always new: a certificate is no secret, so it would make a lost key work again.</summary>
     /// <exception cref="IOException">The directory has files that are not this user's.</exception>
     public byte[] PublicKeyOf(string user)
     {
         try
         {
+            using var former = ECDsa.Create();
             if (File.Exists(Key))
-                _key.ImportFromPem(File.ReadAllText(Key));
+                former.ImportFromPem(File.ReadAllText(Key));
             using X509Certificate2? earlier = File.Exists(Certificate) ? X509Certificate2.CreateFromPem(File.ReadAllText(Certificate)) : null;
             if (earlier is null ? !File.Exists(Ca) : earlier.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == user)
                 return _key.ExportSubjectPublicKeyInfo();
@@ -42,25 +46,29 @@ internal sealed class ClientFiles(string directory) : IDisposable
     public DateTimeOffset Write(IssueResponse issued)
     {
         DurableDirectory.Create(OsFileSystem.Instance, Path.GetFullPath(directory));
-        if (!File.Exists(Key))
-            Replace(Key, _key.ExportPkcs8PrivateKeyPem() + "\n", FilePermissions.Private);
+        using PrivateFile keyFile = new(Key);
+        using PrivateFile certificateFile = new(Certificate);
+        using PrivateFile caFile = new(Ca);
+        Fill(keyFile, _key.ExportPkcs8PrivateKeyPem() + "\n", InheritAccess(keyFile));
+        Fill(certificateFile, issued.Certificate, Readable);
+        Fill(caFile, issued.Ca, Readable);
 
-        // These two are no secrets. A client that was given the directory and the key can go on reading them.
-        const UnixFileMode Readable = FilePermissions.Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-        Replace(Certificate, issued.Certificate, Readable);
-        Replace(Ca, issued.Ca, Readable);
+        // All are synced before the first is renamed, so a running client hardly ever reads a key and a certificate that do not fit.
+        PrivateFile.Commit(keyFile, certificateFile, caFile);
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(issued.Certificate);
         return certificate.NotAfter.ToUniversalTime();
     }
 
     public void Dispose() => _key.Dispose();
 
-    private static void Replace(string path, string text, UnixFileMode mode)
+    /// <summary>The client that could read the former key must be able to read this one.</summary>
+    private UnixFileMode InheritAccess(PrivateFile key) =>
+        OperatingSystem.IsLinux() && Posix.TryCopyOwner(Key, key.Stream.SafeFileHandle) ? File.GetUnixFileMode(Key) : FilePermissions.Private;
+
+    private static void Fill(PrivateFile file, string text, UnixFileMode mode)
     {
-        using PrivateFile file = new(path);
         file.Stream.Write(Encoding.ASCII.GetBytes(text));
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(file.Stream.SafeFileHandle, mode);
-        file.Commit();
     }
 }

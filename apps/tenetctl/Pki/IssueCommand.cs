@@ -20,7 +20,7 @@ internal sealed class IssueCommand(FlagSet flags)
     private readonly Flag<IReadOnlyList<string>> _written = flags.List("prefix", [], "prefixes that the user may read and write");
     private readonly Flag<IReadOnlyList<string>> _read = flags.List("read-prefix", [], "prefixes that the user may read");
     private readonly Flag<string> _output = flags.Text("output", "", "directory for ca.crt, tls.crt and tls.key (default: the user's name)");
-    private readonly Flag<TimeSpan> _lifetime = flags.Duration("valid-for", TimeSpan.Zero, "lifetime of the certificate (default: that of the CA)");
+    private readonly Flag<TimeSpan> _lifetime = flags.Lifetime("valid-for", TimeSpan.Zero, "lifetime of the certificate, such as 12h or 30d; 0 for that of the CA (default: as the last time, at first 0)");
 
     public static Command Create(GlobalFlags globals)
     {
@@ -30,7 +30,7 @@ internal sealed class IssueCommand(FlagSet flags)
                 Makes a user with access to a prefix, and its client certificate. It needs a cluster that tenet init has made.
 
                 The prefixes are added to the role user:NAME. Without any, an existing user only gets new files. The private key is made here,
-                and a key that is in the directory stays. To lock the user out, delete it.
+                anew each time. Earlier files go on working until `user revoke` or `user delete`.
                 """,
             CheckArguments = static arguments => arguments.Count == 1 ? null : "give the name of one user",
         };
@@ -45,12 +45,16 @@ internal sealed class IssueCommand(FlagSet flags)
         if (_output.Value.Length == 0 && (user.AsSpan().ContainsAny('/', '\\') || user.StartsWith('.')))
             throw new CommandException(ExitCode.BadArguments, "this user's name cannot name a directory: give --output");
         ClusterRecord record = await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        RecordedUser recorded = new(record, user);
+        long seconds = _lifetime.IsGiven ? (long)Math.Ceiling(_lifetime.Value.TotalSeconds) : recorded.Seconds;
+        if (recorded.NeedsStamp && record.Machines.Any(static machine => !machine.Revokes))
+            await RequireStampingAsync(session, user);
         if (permissions.Length > 0)
             await UnlessAsync(EtcdErrors.UserNameNotFound, CheckOtherRightsAsync(session, user));
         try
         {
             using ClientFiles files = new(_output.Value.Length > 0 ? _output.Value : user);
-            IssueRequest request = new() { User = user, PublicKey = ByteString.CopyFrom(files.PublicKeyOf(user)), Seconds = (long)Math.Ceiling(_lifetime.Value.TotalSeconds) };
+            IssueRequest request = new() { User = user, PublicKey = ByteString.CopyFrom(files.PublicKeyOf(user)), Seconds = seconds };
             IssueResponse issued = await IssueAsync(session, request, mayAdd: permissions.Length > 0);
             await GrantAsync(session, user, permissions);
             return Written(user, files, files.Write(issued), string.Join(',', record.Machines.SelectMany(static machine => machine.ClientUrls).Order(StringComparer.Ordinal)));
@@ -77,6 +81,18 @@ internal sealed class IssueCommand(FlagSet flags)
             throw new CommandException(ExitCode.BadArguments, "this user has the role root, which no prefix limits. Choose another name, or leave the prefixes out");
         if (roles.Length > 0)
             session.Console.Error.Line($"warning: this user exists, and keeps the rights of its roles: {PrintedText.Name(string.Join(", ", roles))}");
+    }
+
+    private static async Task RequireStampingAsync(Session session, string user)
+    {
+        try
+        {
+            await session.AskAsync(PkiCalls.CheckRevoke, new RevokeRequest { User = user });
+        }
+        catch (CallException older) when (older.Code == StatusCode.Unimplemented)
+        {
+            throw new CommandException(ExitCode.BadFeature, "this member runs an older version, and the others would refuse its files for this user. Run this on an upgraded machine", older);
+        }
     }
 
     /// <summary>The user is added only after the member has accepted everything else.</summary>

@@ -21,6 +21,10 @@ internal static class PkiCalls
 
     public static ClientMethod<IssueRequest, IssueResponse> Issue { get; } = ClientMethod.Of<IssueRequest, IssueResponse>("/tenetpb.Pki/Issue");
 
+    public static ClientMethod<RevokeRequest, Enforcement> Revoke { get; } = ClientMethod.Of<RevokeRequest, Enforcement>("/tenetpb.Pki/Revoke");
+
+    public static ClientMethod<RevokeRequest, Enforcement> CheckRevoke { get; } = ClientMethod.Of<RevokeRequest, Enforcement>("/tenetpb.Pki/CheckRevoke");
+
     public static ClientMethod<RotateRequest, ClusterRecord> Rotate { get; } = ClientMethod.Of<RotateRequest, ClusterRecord>("/tenetpb.Pki/Rotate");
 
     public static ClientMethod<RetireRequest, ClusterRecord> Retire { get; } = ClientMethod.Of<RetireRequest, ClusterRecord>("/tenetpb.Pki/Retire");

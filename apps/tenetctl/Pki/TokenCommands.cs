@@ -14,7 +14,7 @@ internal static class TokenCommands
     private static Command Make(GlobalFlags globals)
     {
         Command command = new("create", "Prints a new token for tenet join. It gives full access, to any number of machines") { CheckArguments = PkiCalls.NoArguments };
-        Flag<TimeSpan> lifetime = command.Flags.Duration("ttl", TimeSpan.FromHours(1), "time after which the token expires");
+        Flag<TimeSpan> lifetime = command.Flags.Lifetime("ttl", TimeSpan.FromHours(1), "time after which the token expires");
         command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session =>
         {
             CreateTokenResponse made = await session.AskAsync(PkiCalls.CreateToken, new CreateTokenRequest { Seconds = (long)Math.Ceiling(lifetime.Value.TotalSeconds) });

@@ -3,6 +3,7 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Pki;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Users;
@@ -14,7 +15,8 @@ internal static class UserCommands
     {
         Group = CommandGroups.Authentication,
         Description = "User related commands",
-    }.Add(Add(globals), Delete(globals), Get(globals), List(globals), Passwd(globals), GrantRole(globals), RevokeRole(globals), Pki.IssueCommand.Create(globals));
+    }.Add(Add(globals), Delete(globals), Get(globals), List(globals), Passwd(globals), GrantRole(globals), RevokeRole(globals), IssueCommand.Create(globals))
+        .Add(RevokeCommand.Create(globals, RevokeRole(globals)));
 
     private static Command Add(GlobalFlags globals)
     {
@@ -49,7 +51,11 @@ internal static class UserCommands
         Run = async invocation =>
         {
             string name = OnlyName(invocation, "user delete command requires user name as its argument");
-            return await ChangeAsync(globals, invocation, AuthMethods.UserDelete, new AuthUserDeleteRequest { Name = name }, static response => response.Header, $"User {name} deleted");
+            await using Session session = await Session.OpenAsync(globals, invocation);
+            var unenforcing = await RevocationWarnings.ForeseeAsync(session, globals, name);
+            AuthUserDeleteResponse response = await session.CallAsync(AuthMethods.UserDelete, new AuthUserDeleteRequest { Name = name }, CallOptions.None);
+            RevocationWarnings.Write(session, unenforcing);
+            return Show(session, response, response.Header, $"User {name} deleted");
         },
     };
 
@@ -151,11 +157,16 @@ internal static class UserCommands
     {
         await using Session session = await Session.OpenAsync(globals, invocation);
         TResponse response = await session.CallAsync(method, request, CallOptions.None);
+        return Show(session, response, header(response), done);
+    }
+
+    private static int Show(Session session, IMessage response, ResponseHeader header, string done)
+    {
         session.Display.Show(new()
         {
             Message = response,
             Simple = writer => writer.Line(done),
-            Fields = writer => writer.Header(header(response)),
+            Fields = writer => writer.Header(header),
         });
         return ExitCode.Success;
     }

@@ -8,6 +8,8 @@ namespace Tenet.Foundation.Certificates;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PemKeyPair
 {
+    internal const string Mismatch = "tls: private key does not match public key";
+
     private const string Ed25519 = "1.3.101.112";
     private const string Ed448 = "1.3.101.113";
     private const string Rsa = "1.2.840.113549.1.1.1";
@@ -66,7 +68,7 @@ public static class PemKeyPair
         using var rsa = RSA.Create();
         using var ecdsa = ECDsa.Create();
         if (IsReadBy(isForRsa ? rsa : ecdsa, key))
-            return "tls: private key does not match public key";
+            return Mismatch;
         return IsReadBy(isForRsa ? ecdsa : rsa, key) ? "tls: private key type does not match public key type" : "tls: failed to parse private key";
     }
 

@@ -9,6 +9,8 @@ internal sealed class Trust
     /// <summary>How often files are read in a row if they change meanwhile.</summary>
     private const int ReadingsMax = 3;
 
+    private static readonly TimeSpan RenamingTime = TimeSpan.FromMilliseconds(100);
+
     private readonly TrustFiles _files;
     private readonly Action<TrustException?> _reloaded;
     private readonly Lock _reloading = new();
@@ -23,8 +25,21 @@ internal sealed class Trust
     {
         (_files, _reloaded) = (files, reloaded);
         _seen = files.All.ToDictionary(static file => file.Path, static file => new FileReading(file.Path, file.Part));
-        _current = new TrustState(files, _seen, earlier: null);
+        try
+        {
+            _current = new TrustState(files, _seen, earlier: null);
+        }
+        catch (TrustException failure) when (failure.Message == PemKeyPair.Mismatch)
+        {
+            // A key and its certificate are not replaced at the same moment, and there are no earlier ones to go on with.
+            SpinWait.SpinUntil(() => !AreCurrent(_seen), RenamingTime);
+            _seen = ReadTogether() ?? _seen;
+            _current = new TrustState(files, _seen, earlier: null);
+        }
     }
+
+    /// <summary>Gets further revocations. Each <see cref="Refresh"/> calls it.</summary>
+    public Func<IRevokedCertificates?>? Revoked { get; init; }
 
     /// <summary>What is in force, as of the last <see cref="Refresh"/>.</summary>
     public TrustState Current => _current;
@@ -35,12 +50,15 @@ internal sealed class Trust
     /// <summary>Reads the files, and gets what is in force now. Files are parsed only if one has changed.</summary>
     public TrustState Refresh()
     {
-        if (AreCurrent(_seen))
+        if (AreCurrent(_seen) && Revoked?.Invoke() == _current.Recorded)
             return _current;
         lock (_reloading)
         {
             if (!AreCurrent(_seen) && ReadTogether() is { } readings)
                 Reload(readings);
+
+            // These also count while the files cannot be used.
+            _current = _current.With(Revoked?.Invoke());
             return _current;
         }
     }

@@ -41,6 +41,7 @@ internal sealed class TrustState
         NamedCas = [.. caNames ?? []];
         if (earlier is null)
             return;
+        Recorded = earlier.Recorded;
         RequireWhole(TrustPart.Pair, files.Cert, earlier);
         RequireWhole(TrustPart.OutgoingPair, files.OutgoingCert, earlier);
         RequireWhole(TrustPart.Cas, files.Ca, earlier);
@@ -62,13 +63,33 @@ internal sealed class TrustState
     /// <summary>For each file of certificates, the one that expires first.</summary>
     public IReadOnlyList<Expiry> Expiries => _expiries;
 
-    /// <summary>Grows when outgoing connections should be replaced: their own certificate has changed, or a CA is no longer trusted.</summary>
-    public int Generation { get; }
+    /// <summary>Grows when outgoing connections should be replaced: their own certificate has changed, or a CA or a server is no longer trusted.</summary>
+    public int Generation { get; private set; }
+
+    /// <summary>The revocations beside those of the files.</summary>
+    public IRevokedCertificates? Recorded { get; private set; }
+
+    /// <summary>Gets the same files with these revocations.</summary>
+    public TrustState With(IRevokedCertificates? recorded)
+    {
+        if (recorded == Recorded)
+            return this;
+        var changed = (TrustState)MemberwiseClone();
+        changed.Recorded = recorded;
+        changed.Generation += recorded?.Generation > Recorded?.Generation ? 1 : 0;
+        return changed;
+    }
 
     /// <summary>Gets the reason if the other side's certificate, or one that came with it, is revoked; null otherwise.</summary>
-    public string? Revocation(Verdict verdict) => verdict.Shown.FirstOrDefault(_revoked.Names) is { } revoked
-        ? $"transport: certificate serial {revoked.Serial.ToLowerInvariant()} revoked"
-        : null;
+    public string? Revocation(Verdict verdict) => ListedRevocation(verdict) ?? RecordedRevocation(verdict);
+
+    /// <summary>The same, only by the revocation lists.</summary>
+    public string? ListedRevocation(Verdict verdict) => verdict.Shown.FirstOrDefault(_revoked.Names) is { } revoked ? RevocationOf(revoked) : null;
+
+    /// <summary>The same, only by <see cref="Recorded"/>.</summary>
+    public string? RecordedRevocation(Verdict verdict) => verdict.Leaf is { } leaf && Recorded?.Contains(leaf) == true ? RevocationOf(leaf) : null;
+
+    private static string RevocationOf(Certificate revoked) => $"transport: certificate serial {revoked.Serial.ToLowerInvariant()} revoked";
 
     /// <summary>A root cannot be revoked. Its serial number may equal that of a certificate that it has issued.</summary>
     private bool IsRevokedCa(Certificate ca) => !ca.NamesAsIssuer(ca) && _revoked.Names(ca);

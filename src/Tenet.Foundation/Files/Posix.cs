@@ -35,6 +35,9 @@ internal static unsafe partial class Posix
     private const int OfdSetLock = 37;
     private const int CurrentDirectory = -100;
     private const uint StatxType = 1;
+    private const uint StatxOwners = 0x18;
+    private const int StatxUserOffset = 20;
+    private const int StatxGroupOffset = 24;
     private const int StatxBytes = 256;
     private const int StatxModeOffset = 28;
     private const int TypeMask = 0xF000;
@@ -202,6 +205,14 @@ internal static unsafe partial class Posix
         return statx(CurrentDirectory, path, 0, StatxType, status) == 0 && (*(ushort*)(status + StatxModeOffset) & TypeMask) is not (RegularType or DirectoryType);
     }
 
+    /// <summary>Gives a file the owner and the group of another (Linux).</summary>
+    /// <returns>False if this process may not.</returns>
+    public static bool TryCopyOwner(string from, SafeFileHandle to)
+    {
+        byte* status = stackalloc byte[StatxBytes];
+        return statx(CurrentDirectory, from, 0, StatxOwners, status) == 0 && fchown(to, *(uint*)(status + StatxUserOffset), *(uint*)(status + StatxGroupOffset)) == 0;
+    }
+
     private static IOException Error(string call, string path)
     {
         int error = Marshal.GetLastPInvokeError();
@@ -220,6 +231,9 @@ internal static unsafe partial class Posix
     // The C function is variadic. On Linux a third argument is passed like any other.
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags, uint mode);
+
+    [LibraryImport("libc")]
+    private static partial int fchown(SafeFileHandle file, uint user, uint group);
 
     // Unlike stat, it has one layout on every architecture.
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]

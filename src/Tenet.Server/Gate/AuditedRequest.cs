@@ -161,6 +161,7 @@ internal static class AuditedRequest
             DowngradeRequest downgrade => (null, $"{downgrade.Action} {downgrade.Version}".ToLowerInvariant()),
             PrefixQuota quota => (null, $"{quota.Bytes} bytes, {quota.Keys} keys"),
             IssueRequest issue => (null, issue.User),
+            RevokeRequest revoke => (null, revoke.User),
             RevokeTokenRequest revoke => (null, revoke.Id),
             DisconnectRequest disconnect => (null, disconnect.Caller.ToStringUtf8()),
             _ => ((ulong?)null, (string?)null),

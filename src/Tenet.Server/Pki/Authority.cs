@@ -31,7 +31,7 @@ internal sealed class Authority(string certificate, string key)
     /// <summary>Signs a certificate, which ends with the CA at the latest.</summary>
     /// <returns>The certificate as PEM.</returns>
     /// <exception cref="CryptographicException">The CA has expired, or its key does not fit it.</exception>
-    public string Issue(Subject subject, PublicKey subjectKey, DateTimeOffset now, TimeSpan lifetime)
+    public string Issue(Subject subject, PublicKey subjectKey, DateTimeOffset now, TimeSpan lifetime, StampedSerial? serial = null)
     {
         CertificateRequest request = new(Named(subject.Name), subjectKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity(critical: true));
@@ -39,7 +39,7 @@ internal sealed class Authority(string certificate, string key)
         request.CertificateExtensions.Add(UsagesOf(subject));
         if (subject.Hosts.Count > 0)
             request.CertificateExtensions.Add(NamesOf(subject.Hosts));
-        return Sign(request, now, lifetime);
+        return Sign(request, now, lifetime, serial);
     }
 
     /// <summary>Cross-signs another CA. With the result in a chain, those who trust only this CA accept the other's certificates.</summary>
@@ -49,11 +49,11 @@ internal sealed class Authority(string certificate, string key)
         using X509Certificate2 other = X509Certificate2.CreateFromPem(successor);
         CertificateRequest request = new(other.SubjectName, other.PublicKey, HashAlgorithmName.SHA256);
         AddCaExtensions(request);
-        return Sign(request, now, TimeSpan.MaxValue);
+        return Sign(request, now, TimeSpan.MaxValue, serial: null);
     }
 
     /// <summary>Each certificate begins with its CA, so that a clock that is behind does not refuse a renewed one.</summary>
-    private string Sign(CertificateRequest request, DateTimeOffset now, TimeSpan lifetime)
+    private string Sign(CertificateRequest request, DateTimeOffset now, TimeSpan lifetime, StampedSerial? serial)
     {
         using X509Certificate2 ca = X509Certificate2.CreateFromPem(certificate, key);
         TimeSpan left = ca.NotAfter.ToUniversalTime() - now;
@@ -65,7 +65,7 @@ internal sealed class Authority(string certificate, string key)
         using RSA? rsa = ca.GetRSAPrivateKey();
         X509SignatureGenerator signer = ecdsa is null ? X509SignatureGenerator.CreateForRSA(rsa!, RSASignaturePadding.Pkcs1) : X509SignatureGenerator.CreateForECDsa(ecdsa);
         DateTimeOffset end = now + (left < lifetime ? left : lifetime);
-        using X509Certificate2 made = request.Create(ca.SubjectName, signer, ca.NotBefore.ToUniversalTime(), end, SecureRandom.Bytes(SerialBytes));
+        using X509Certificate2 made = request.Create(ca.SubjectName, signer, ca.NotBefore.ToUniversalTime(), end, serial?.Draw() ?? SecureRandom.Bytes(SerialBytes));
         return made.ExportCertificatePem() + "\n";
     }
 

@@ -44,6 +44,9 @@ internal static class ClusterCa
     /// <summary>With these, a machine that has missed several changes of the CA can verify this one.</summary>
     public static IEnumerable<string> CrossCertificates(this RecordedCa ca) => ca.EarlierCrossCertificates.Prepend(ca.CrossCertificate).Where(static one => one.Length > 0);
 
+    /// <summary>The current CA, and then the old one.</summary>
+    public static IEnumerable<RecordedCa> TrustedCas(this ClusterRecord record) => new[] { record.Ca, record.OldCa }.OfType<RecordedCa>();
+
     /// <exception cref="CryptographicException">The keys do not open it.</exception>
     public static Authority Open(this RecordedCa ca, ArchiveKeys keys) => new(ca.Certificate, keys.Open(ca.Key));
 
@@ -54,5 +57,7 @@ internal static class ClusterCa
         return Convert.ToHexStringLower(Sha256.Of(parsed.RawData));
     }
 
-    public static string PinOf(PublicKey key) => Convert.ToHexStringLower(Sha256.Of(key.ExportSubjectPublicKeyInfo()));
+    public static string PinOf(PublicKey key) => PinOfKey(key.ExportSubjectPublicKeyInfo());
+
+    public static string PinOfKey(ReadOnlySpan<byte> subjectPublicKeyInfo) => Convert.ToHexStringLower(Sha256.Of(subjectPublicKeyInfo));
 }

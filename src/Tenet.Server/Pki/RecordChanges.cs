@@ -44,6 +44,14 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
         return await ChangeAsync(change, RequireKeptAsync, cancellation);
     }
 
+    /// <summary>A change that takes certificates back. Neither a full record nor another member holds it up.</summary>
+    /// <exception cref="RefusalException">There is no quorum. After a timeout, the change may still happen.</exception>
+    public async Task RevokeAsync(Action<ClusterRecord> change, CancellationToken cancellation)
+    {
+        RequireMachine();
+        await ChangeAsync(change, requireKept: null, cancellation);
+    }
+
     /// <summary>Changes only the quotas, which every cluster can have.</summary>
     /// <exception cref="RefusalException">It is refused. After a timeout, the change may still happen.</exception>
     public async Task ChangeQuotasAsync(Action<ClusterRecord> change, CancellationToken cancellation)
@@ -52,16 +60,22 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
         await ChangeAsync(change, RequireQuotasKeptAsync, cancellation);
     }
 
-    private async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, Func<ClusterRecord, CancellationToken, Task> requireKept, CancellationToken cancellation)
+    private async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, Func<ClusterRecord, CancellationToken, Task>? requireKept, CancellationToken cancellation)
     {
         await CatchUpAsync(cancellation);
         for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
             ClusterRecord? applied = Applied;
-            ClusterRecord next = Changed(Newest(applied), change);
+            ClusterRecord newest = Newest(applied);
+            ClusterRecord next = Changed(newest, change);
             if (next.Equals(applied))
                 return next;
-            await requireKept(next, cancellation);
+            if (requireKept is not null)
+            {
+                RequireRoom(newest, next);
+                await requireKept(next, cancellation);
+            }
+
             RecordChange proposed = new() { BasedOn = next.Revision++, Record = next };
             ApplyOutcome outcome = await requests.Proposals.SubmitAsync(ClusterRecordStore.RequestFor(proposed));
             outcome.Error.ThrowIfRefused();
@@ -72,11 +86,18 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
         throw PkiErrors.RecordBusy.ToException();
     }
 
-    private static ClusterRecord Changed(ClusterRecord record, Action<ClusterRecord> change)
+    private static void RequireRoom(ClusterRecord record, ClusterRecord next)
+    {
+        if (next.CalculateSize() > Math.Max(BytesMax, record.CalculateSize()))
+            throw PkiErrors.RecordFull.ToException();
+    }
+
+    private ClusterRecord Changed(ClusterRecord record, Action<ClusterRecord> change)
     {
         if (record.Version > ClusterRecordStore.FormatVersion)
             throw PkiErrors.RecordTooNew.ToException();
         ClusterRecord next = record.Clone();
+        MachineKeys.Note(next, member.Clock.GetUtcNow());
         try
         {
             change(next);
@@ -86,7 +107,8 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
             throw PkiErrors.CannotSign(failure.Message).ToException();
         }
 
-        return next.CalculateSize() <= Math.Max(BytesMax, record.CalculateSize()) ? next : throw PkiErrors.RecordFull.ToException();
+        MachineKeys.Note(next, member.Clock.GetUtcNow());
+        return next;
     }
 
     private ClusterRecord Newest(ClusterRecord? applied)

@@ -88,6 +88,8 @@ internal static class Routes
     public static readonly Route PkiCreateToken = new("/tenetpb.Pki/CreateToken", Root, Small, AuditClass.Admin);
     public static readonly Route PkiRevokeToken = new("/tenetpb.Pki/RevokeToken", Root, Small, AuditClass.Admin);
     public static readonly Route PkiIssue = new("/tenetpb.Pki/Issue", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiRevoke = new("/tenetpb.Pki/Revoke", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiCheckRevoke = new("/tenetpb.Pki/CheckRevoke", Root, Small, AuditClass.Admin);
     public static readonly Route PkiRotate = new("/tenetpb.Pki/Rotate", Root, Small, AuditClass.Admin);
     public static readonly Route PkiRetire = new("/tenetpb.Pki/Retire", Root, Small, AuditClass.Admin);
 

@@ -9,6 +9,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
+using Tenet.Server.Pki;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Threads;
@@ -26,15 +27,17 @@ public sealed class AuthService
 {
     private readonly LocalMember _member;
     private readonly MemberRequests _requests;
+    private readonly CertificateRevoker _revoker;
     private readonly Passwords _passwords;
     private readonly Func<int, byte[]> _secrets;
     private readonly int _cost;
     private readonly ByteString _hashOfNobody;
 
-    internal AuthService(LocalMember member, Completions completions, Scheduler scheduler, Func<int, byte[]> secrets, MemberRequests requests)
+    internal AuthService(LocalMember member, Completions completions, Scheduler scheduler, Func<int, byte[]> secrets, MemberRequests requests, CertificateRevoker revoker)
     {
         _member = member;
         _requests = requests;
+        _revoker = revoker;
         _passwords = new Passwords(Environment.ProcessorCount, member.Clock, completions.Options, Bcrypt.Verify, scheduler);
         _secrets = secrets;
         _cost = member.Options.BcryptCost;
@@ -123,6 +126,7 @@ public sealed class AuthService
             request.Password = "";
         }
 
+        await _revoker.BeforeAdditionAsync(request.Name, context.Cancellation);
         var response = await ReplicateAsync<AuthUserAddResponse>("AuthUserAdd", new InternalRaftRequest { AuthUserAdd = request }, context);
         _requests.Headers.Fill(response.Header);
         return response;
@@ -148,6 +152,7 @@ public sealed class AuthService
     public async ValueTask<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, CallContext context)
     {
         var response = await ReplicateAsync<AuthUserDeleteResponse>("AuthUserDelete", new InternalRaftRequest { AuthUserDelete = request }, context);
+        await _revoker.AfterDeletionAsync(request.Name);
         _requests.Headers.Fill(response.Header);
         return response;
     }

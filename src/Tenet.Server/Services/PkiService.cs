@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
@@ -9,12 +8,17 @@ using Tenet.State.Auth;
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Pki: join tokens, users' certificates and changes of the CA.</summary>
-internal sealed class PkiService(TimeProvider clock, AuthStore auth, RecordChanges records, MachineRoll machines)
+internal sealed class PkiService(TimeProvider clock, AuthStore auth, RecordChanges records, MachineRoll machines, CertificateRevoker revoker)
 {
     private const long TokenSecondsMax = 366 * 24 * 3600;
 
     /// <summary>RFC 5280's limit for a common name.</summary>
     private const int NameLengthMax = 64;
+
+    private static readonly TimeSpan SurveyTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>A caller that revokes its own certificate must have its answer before its connection ends.</summary>
+    private static readonly TimeSpan OwnSurveyTimeout = TimeSpan.FromMilliseconds(350);
 
     public async ValueTask<ClusterRecord> Status(PkiStatusRequest request, CallContext context) => WithoutSecrets(await records.ReadAsync(context.Cancellation));
 
@@ -37,19 +41,25 @@ internal sealed class PkiService(TimeProvider clock, AuthStore auth, RecordChang
             throw PkiErrors.BadUserName.ToException();
         if (request.Seconds < 0)
             throw PkiErrors.BadLifetime.ToException();
-        TimeSpan lifetime = request.Seconds is 0 or > int.MaxValue ? TimeSpan.MaxValue : TimeSpan.FromSeconds(request.Seconds);
         IssueResponse response = new();
         await ChangeAsync(context, record =>
         {
             if (auth.Current.FindUser(request.User) is null)
                 throw EtcdErrors.UserNameNotFound.ToException();
-            PublicKey key = PublicKey.CreateFromSubjectPublicKeyInfo(request.PublicKey.Span, out _);
-            response.Certificate = record.Ca.Open(records.Keys).Issue(new Subject(request.User, [], IsClient: true), key, clock.GetUtcNow(), lifetime);
+            response.Certificate = UserCertificates.Issue(record, record.Ca.Open(records.Keys), request, clock.GetUtcNow());
             response.Ca = record.Ca.Certificate;
-            NoteHolder(record.Ca, request);
         });
         return response;
     }
+
+    public async ValueTask<Enforcement> Revoke(RevokeRequest request, CallContext context)
+    {
+        await revoker.RevokeAsync(request.User, context.Cancellation);
+        return await revoker.SurveyAsync(context.CommonName == request.User ? OwnSurveyTimeout : SurveyTimeout, context.Cancellation);
+    }
+
+    public async ValueTask<Enforcement> CheckRevoke(RevokeRequest request, CallContext context) =>
+        request.User.Length == 0 || revoker.HasFiles(request.User) ? await revoker.SurveyAsync(SurveyTimeout, context.Cancellation) : new Enforcement();
 
     /// <summary>The old CA cross-signs the new one, so members and clients need not change in any order.</summary>
     public ValueTask<ClusterRecord> Rotate(RotateRequest request, CallContext context) => ChangeAsync(context, record =>
@@ -84,17 +94,6 @@ internal sealed class PkiService(TimeProvider clock, AuthStore auth, RecordChang
         foreach (RecordedToken token in shown.Tokens)
             token.Secret = null;
         return shown;
-    }
-
-    private void NoteHolder(RecordedCa ca, IssueRequest request)
-    {
-        if (!ca.Users.Contains(request.User))
-            ca.Users.Add(request.User);
-        if (ca.ShortLived.FirstOrDefault(issued => issued.User == request.User) is { } earlier)
-            ca.ShortLived.Remove(earlier);
-        long now = clock.GetUtcNow().ToUnixTimeSeconds();
-        if (request.Seconds > 0 && request.Seconds < ca.Expires - now)
-            ca.ShortLived.Add(new RecordedCertificate { User = request.User, Issued = now, Expires = now + request.Seconds });
     }
 
     private async ValueTask<ClusterRecord> ChangeAsync(CallContext context, Action<ClusterRecord> change) => WithoutSecrets(await records.ChangeAsync(change, context.Cancellation));

@@ -105,7 +105,7 @@ public sealed class TlsClient
             CipherSuitesPolicy = _suites,
             EnabledSslProtocols = TlsProtocols.Versions(_settings),
             // A resumed session would not show its certificates again, and they may have been revoked since.
-            AllowTlsResume = _settings.CrlFile.Length == 0,
+            AllowTlsResume = _settings.CrlFile.Length == 0 && Watch.Trust.Revoked is null,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) => (server.Problem = ProblemOf(name, certificate as X509Certificate2, chain, server)) is null,
         };
     }

@@ -190,6 +190,8 @@ public sealed class TlsServer
         Note(connection, caller, stream.TargetHostName, problem, gone ? LogLevel.Debug : LogLevel.Warn);
         if (caller.Problem is { } refusal)
             Refused?.Invoke(AddressOf(connection), NameOf(caller.Leaf), refusal);
+        if (caller.Alert != CertificateAlert.None && stream is DirectStream alerted)
+            await alerted.LingerAsync();
         await stream.DisposeAsync();
         return false;
     }
@@ -244,8 +246,15 @@ public sealed class TlsServer
     private async Task AuthenticateAsync(ITlsStream stream, Caller caller, CancellationToken cancellation)
     {
         if (!_callsOpenSsl)
+        {
             await ((SslStream)stream).AuthenticateAsServerAsync(Options(caller), cancellation);
-        else if (!Verify(caller, await ((DirectStream)stream).AcceptAsync(CurrentContext(), cancellation)))
+            return;
+        }
+
+        await ((DirectStream)stream).AcceptAsync(CurrentContext(), shown => Verify(caller, shown) ? CertificateAlert.None : caller.Alert, cancellation);
+
+        // OpenSSL does not ask about a client without a certificate.
+        if (caller.Problem is not null || (caller.Admission is null && !Verify(caller, [])))
             throw new IOException(caller.Problem);
     }
 
@@ -281,11 +290,11 @@ public sealed class TlsServer
         Verdict verdict = state.Verifier.OfClient(shown, _clock.GetUtcNow());
         caller.Leaf = verdict.Leaf;
         if (!verdict.IsTrusted)
-            caller.Problem = verdict.Problem;
+            (caller.Problem, caller.Alert) = (verdict.Problem, verdict.Leaf?.NotAfter < _clock.GetUtcNow() ? CertificateAlert.Expired : CertificateAlert.None);
         else if (!CertificateNames.IsAllowed(_settings, verdict.Leaf))
             caller.Problem = CertificateNames.NotAllowed;
-        else
-            caller.Problem = state.Revocation(verdict);
+        else if (state.Revocation(verdict) is { } revocation)
+            (caller.Problem, caller.Alert) = (revocation, CertificateAlert.Revoked);
         if (caller.Problem is not null)
             return false;
         caller.Admission = (verdict, state);
@@ -316,7 +325,7 @@ public sealed class TlsServer
         }
 
         List<string> addresses = [.. caller.Leaf.Names.Addresses.Select(static address => address.ToString())];
-        _log.Write(level, null, text, [from, name, new("ip-addresses", addresses), new("dns-names", caller.Leaf.Names.Dns.ToList()), error]);
+        _log.Write(level, null, text, [from, name, new("ip-addresses", addresses), new("dns-names", caller.Leaf.Names.Dns.ToList()), error, new("name", NameOf(caller.Leaf))]);
     }
 
     /// <summary>The information that a handshake has collected about its client.</summary>
@@ -329,5 +338,7 @@ public sealed class TlsServer
 
         /// <summary>What is wrong with its certificate.</summary>
         public string? Problem { get; set; }
+
+        public CertificateAlert Alert { get; set; }
     }
 }

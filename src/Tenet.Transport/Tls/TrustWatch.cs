@@ -28,15 +28,16 @@ internal sealed class TrustWatch
     /// <param name="log">Receives reloads, their failures, and certificates that expire.</param>
     /// <param name="clock">Null for the system's clock.</param>
     /// <param name="onlyDials">True if no listener uses the settings.</param>
+    /// <param name="revoked">Gets the revocations that are in no file.</param>
     /// <exception cref="TlsSettingsException">The settings contradict each other, or a file is invalid.</exception>
-    public TrustWatch(TlsSettings settings, ILog log, TimeProvider? clock = null, bool onlyDials = false)
+    public TrustWatch(TlsSettings settings, ILog log, TimeProvider? clock = null, bool onlyDials = false, Func<IRevokedCertificates?>? revoked = null)
     {
         if (!settings.IsEmpty)
             TlsChecks.Check(settings);
         (Settings, Log, Clock, _onlyDials) = (settings, log, clock ?? TimeProvider.System, onlyDials);
         try
         {
-            Trust = new Trust(FilesOf(settings) with { Serves = !onlyDials }, Reloaded);
+            Trust = new Trust(FilesOf(settings) with { Serves = !onlyDials }, Reloaded) { Revoked = revoked };
         }
         catch (TrustException failure)
         {

@@ -10,7 +10,8 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
 {
     /// <summary>
     /// The time that calls in flight get when their CA is dropped. In a change of CA, the other side has a new certificate by then, and only has to
-    /// connect again. A revoked certificate gets no such time.
+    /// connect again. The same holds for a revocation in the cluster's record, which follows each change of a machine's key, and whose own caller needs its
+    /// answer. A certificate on a revocation list gets no such time.
     /// </summary>
     public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(600);
 
@@ -44,9 +45,9 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
         List<TrustedConnection> leaving = [];
         foreach (TrustedConnection connection in _open.Keys.Where(connection => connection.AdmittedBy != state))
         {
-            if (state.Revocation(connection.Verdict) is { } revocation)
+            if (state.ListedRevocation(connection.Verdict) is { } revocation)
                 End(connection, revocation);
-            else if (CaProblem(state, connection, problems) is not null)
+            else if (ReasonToDrain(state, connection, problems) is not null)
                 leaving.Add(connection);
             else
                 connection.AdmittedBy = state;
@@ -56,8 +57,10 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
             _ = DrainAsync(leaving, state, problems, Grace - clock.GetElapsedTime(readAt));
     }
 
-    private static string? CaProblem(TrustState state, TrustedConnection connection, Dictionary<string, string?> known)
+    private static string? ReasonToDrain(TrustState state, TrustedConnection connection, Dictionary<string, string?> known)
     {
+        if (state.RecordedRevocation(connection.Verdict) is { } revocation)
+            return revocation;
         if (state.Verifier.TrustsAllOf(connection.AdmittedBy.Verifier))
             return null;
         string chain = connection.Verdict.Usage + string.Concat(connection.Verdict.Shown.Select(static one => " " + Convert.ToBase64String(one.Raw.Span)));
@@ -81,7 +84,7 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
             Dictionary<string, string?> known = latest == state ? problems : [];
             foreach (TrustedConnection connection in leaving)
             {
-                if (CaProblem(latest, connection, known) is { } problem)
+                if (ReasonToDrain(latest, connection, known) is { } problem)
                     End(connection, problem);
             }
         }

@@ -118,7 +118,7 @@ public class JsonWritingTests
     {
         string[] without = [.. GatewayBindings.Methods.Keys.Except(GatewayBindings.ByPath.Values).Order()];
         string[] quotas = ["/tenetpb.Quotas/Delete", "/tenetpb.Quotas/List", "/tenetpb.Quotas/Set"];
-        string[] pki = ["CreateToken", "Issue", "Retire", "RevokeToken", "Rotate", "Status"];
+        string[] pki = ["CheckRevoke", "CreateToken", "Issue", "Retire", "Revoke", "RevokeToken", "Rotate", "Status"];
         Assert.Equal(["/etcdserverpb.KV/RangeStream", "/tenetpb.Backup/Copy", .. pki.Select(static name => $"/tenetpb.Pki/{name}"), .. quotas, "/tenetpb.Usage/Disconnect"], without);
         Assert.Equal(51, GatewayBindings.All.Count);
         Assert.All(GatewayBindings.All, binding => Assert.True(GatewayBindings.Methods.ContainsKey(binding.Method), binding.Method));

@@ -20,6 +20,8 @@ internal sealed class DirectStream(Stream connection) : SequentialStream, ITlsSt
     /// <summary>The records of this much data fit an array that is not on the large object heap.</summary>
     private const int WriteBytesMax = 64 * 1024 - OverheadBytes;
 
+    private static readonly TimeSpan LingerMax = TimeSpan.FromMilliseconds(250);
+
     private readonly ReceivedRecords _received = new();
     private readonly UnsentRecords _unsent = new();
 
@@ -48,8 +50,7 @@ internal sealed class DirectStream(Stream connection) : SequentialStream, ITlsSt
     private bool CanDecrypt => !Engine.IsAtEnd && (Engine.HasRest || Engine.HasFailed || _received.HasWhole);
 
     /// <summary>Does the handshake. Nothing else may use or dispose the stream meanwhile.</summary>
-    /// <returns>The client's certificate, followed by those that came with it. They are not verified, but the client has the key of the first.</returns>
-    public async Task<List<byte[]>> AcceptAsync(ServerContext context, CancellationToken cancellation)
+    public async Task AcceptAsync(ServerContext context, Func<List<byte[]>, CertificateAlert> check, CancellationToken cancellation)
     {
         for (bool isComplete = false; !isComplete;)
         {
@@ -58,7 +59,7 @@ internal sealed class DirectStream(Stream connection) : SequentialStream, ITlsSt
             _engine ??= new TlsEngine(context);
             try
             {
-                isComplete = _engine.Accept(_received, _unsent);
+                isComplete = _engine.Accept(_received, _unsent, check);
             }
             finally
             {
@@ -68,7 +69,14 @@ internal sealed class DirectStream(Stream connection) : SequentialStream, ITlsSt
         }
 
         NegotiatedApplicationProtocol = Engine.Protocol();
-        return Engine.Certificates();
+    }
+
+    /// <summary>Lets a client read the alert. In TLS 1.3 it writes first, and would report only the reset of a closed connection.</summary>
+    public async Task LingerAsync()
+    {
+        using CancellationTokenSource timeout = new(LingerMax);
+        Task reading = connection.ReadAtLeastAsync(new byte[HandshakeReadBytes], HandshakeReadBytes, throwOnEndOfStream: false, timeout.Token).AsTask();
+        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

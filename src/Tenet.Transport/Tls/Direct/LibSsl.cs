@@ -158,10 +158,10 @@ internal static unsafe partial class LibSsl
     public static partial void SSL_get0_alpn_selected(SafeHandle ssl, out byte* name, out int length);
 
     [LibraryImport(Library)]
-    public static partial nint SSL_get0_peer_certificate(SafeHandle ssl);
+    public static partial nint X509_STORE_CTX_get0_untrusted(nint store);
 
     [LibraryImport(Library)]
-    public static partial nint SSL_get_peer_cert_chain(SafeHandle ssl);
+    public static partial void X509_STORE_CTX_set_error(nint store, int error);
 
     private static bool IsLoadedAs(long version) => version >> MajorVersionShift == 3 && NativeLibrary.TryLoad(Library, out _) && (long)OpenSSL_version_num() == version;
 }

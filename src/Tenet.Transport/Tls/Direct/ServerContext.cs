@@ -80,10 +80,6 @@ internal sealed unsafe class ServerContext : SafeHandle
         return true;
     }
 
-    /// <summary><see cref="TlsServer"/> verifies the chain after the handshake. OpenSSL still checks that the client has its certificate's key.</summary>
-    [UnmanagedCallersOnly]
-    private static int SkipChain(nint store, nint state) => 1;
-
     [UnmanagedCallersOnly]
     private static int SelectProtocol(nint ssl, byte** name, byte* nameLength, byte* offered, uint offeredLength, nint state)
     {
@@ -161,7 +157,7 @@ internal sealed unsafe class ServerContext : SafeHandle
     private void AskForCertificate()
     {
         SSL_CTX_set_verify(handle, VerifyPeer, 0);
-        SSL_CTX_set_cert_verify_callback(handle, &SkipChain, 0);
+        SSL_CTX_set_cert_verify_callback(handle, &ChainCheck.Run, 0);
         foreach (X509Certificate2 ca in _files.NamedCas)
             Require(SSL_CTX_add_client_CA(handle, ca.Handle) == 1);
 

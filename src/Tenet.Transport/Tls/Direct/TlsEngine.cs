@@ -43,10 +43,10 @@ internal sealed unsafe class TlsEngine : SafeHandle
 
     /// <summary>Continues the handshake. If it fails, the output has the alert for the client.</summary>
     /// <returns>True if it is complete; false if it needs more input.</returns>
-    public bool Accept(ReceivedRecords input, UnsentRecords output)
+    public bool Accept(ReceivedRecords input, UnsentRecords output, Func<List<byte[]>, CertificateAlert> check)
     {
         using RecordBio.Loan loan = Begin(input, output);
-        int result = SSL_accept(this);
+        int result = ChainCheck.Accept(this, check);
         return result == 1 || SSL_get_error(this, result) switch
         {
             WantsInput => false,
@@ -65,19 +65,6 @@ internal sealed unsafe class TlsEngine : SafeHandle
         if (length == 0)
             return default;
         return new ReadOnlySpan<byte>(name, length).SequenceEqual("h2"u8) ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11;
-    }
-
-    /// <summary>Gets the client's certificate, followed by those that came with it. Only for the owner of the handshake.</summary>
-    public List<byte[]> Certificates()
-    {
-        nint leaf = SSL_get0_peer_certificate(this);
-        if (leaf == 0)
-            return [];
-        List<byte[]> shown = [Encode(leaf)];
-        nint others = SSL_get_peer_cert_chain(this);
-        for (int i = 0; i < OPENSSL_sk_num(others); i++)
-            shown.Add(Encode(OPENSSL_sk_value(others, i)));
-        return shown;
     }
 
     /// <summary>Decrypts the next record, as far as it fits.</summary>
@@ -124,20 +111,6 @@ internal sealed unsafe class TlsEngine : SafeHandle
     {
         SSL_free(handle);
         return true;
-    }
-
-    private static byte[] Encode(nint certificate)
-    {
-        int length = i2d_X509(certificate, null);
-        Require(length > 0);
-        byte[] encoded = new byte[length];
-        fixed (byte* start = encoded)
-        {
-            byte* next = start;
-            Require(i2d_X509(certificate, &next) == length);
-        }
-
-        return encoded;
     }
 
     private RecordBio.Loan Begin(ReceivedRecords? input, UnsentRecords output) => _failure is null ? RecordBio.Lend(input, output) : throw new IOException(_failure);
