@@ -81,7 +81,7 @@ long overload        300s  project=Interop needs='native etcd' tests=.Limits. re
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall' reads=tests/gray alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
-long setup           150s  project=Interop needs='native etcd' tests=.Setup.
+long setup           300s  project=Interop needs='native etcd' tests=.Setup. reads='docs/operations/credentials.md eng/get-released.sh'
 long two-sites       150s  project=Interop needs=native tests=.Sites. reads=docs/operations/sites.md
 long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
 long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.

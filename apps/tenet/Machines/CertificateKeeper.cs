@@ -1,6 +1,7 @@
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
+using Tenet.Server.Audit;
 using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
@@ -10,11 +11,12 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
 {
     private static readonly TimeSpan FileInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>A member has moved its connections to a new certificate after this time. Before that, the old CA must stay.</summary>
+    /// <summary>A member has moved its connections to a new certificate after this time. Before that, the old CA and the old key must stay.</summary>
     private static readonly TimeSpan MovingTime = TimeSpan.FromSeconds(3);
 
     private readonly PkiDirectory _files = machine.Files;
     private long? _movedAt;
+    private string? _failure;
     private (ClusterRecord Record, DateTimeOffset At, RecordedMachine Entry)? _checked;
 
     private Member? Connected => _files.Compared.IsCompleted ? machine.Connected : null;
@@ -26,7 +28,20 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         bool isBehind = Connected is { } member && RecordChanges.Newer(member.Machines.Applied, record)?.Equals(record) == false;
         if (record is null || isBehind)
             record = await RefreshAsync();
+        try
+        {
+            if (Connected is { } changing && MachineKeys.IsDue(record, (_checked?.Entry ?? machine.Identity()).Key))
+                await RenewAsync("new keys", () => ChangeKeysAsync(changing));
+        }
+        finally
+        {
+            // Certificates for the old key are better than none.
+            await KeepFilesAsync(_files.Record ?? record);
+        }
+    }
 
+    private async Task KeepFilesAsync(ClusterRecord record)
+    {
         // By the wall clock, which also counts the time that a machine was suspended.
         if (_checked is not { } last || !last.Record.Equals(record) || (clock.GetUtcNow() - last.At).Duration() > FileInterval)
             _checked = last = await CheckFilesAsync(record);
@@ -40,14 +55,45 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         machine.Certificates.Trust(record);
         if (machine.Certificates.AreDue(record, now))
         {
-            record = await RefreshAsync();
-            machine.Certificates.Renew(record, now);
+            await RenewAsync("", async () => machine.Certificates.Renew(record = await RefreshAsync(), now));
             if (_checked is { } earlier && earlier.Entry.Ca != record.Ca.Pin)
                 _movedAt = clock.GetTimestamp();
-            log.Info("renewed the certificates of this machine");
         }
 
         return (record, now, machine.Entry(record.Ca));
+    }
+
+    /// <summary>
+    /// The record and the copy have both keys before the files change. So the others know this machine after a crash at any step. Its next entry has only
+    /// the new key, which revokes the old one.
+    /// </summary>
+    private async Task ChangeKeysAsync(Member member)
+    {
+        await member.Revoker.AnnounceKeyAsync(machine.Identity(), machine.Certificates.StageKey(_files.Record), cancellation);
+        ClusterRecord record = machine.Keep(await member.Machines.ConfirmAsync(cancellation));
+        _checked = null;
+        machine.Certificates.ChangeKeys(record, clock.GetUtcNow());
+        _movedAt = clock.GetTimestamp();
+    }
+
+    /// <summary>The audit log gets a lasting failure once. It is never waited for, so a full disk there lets no certificate expire.</summary>
+    private async Task RenewAsync(string detail, Func<Task> renew)
+    {
+        AuditedAction action = AuditedAction.Renewal(machine.Options.Member.Name, machine.PeerUrl) with { Detail = detail };
+        try
+        {
+            await renew();
+        }
+        catch (Exception failure) when (failure.Message != _failure && !cancellation.IsCancellationRequested)
+        {
+            _failure = failure.Message;
+            machine.Options.AuditLog?.Record(action, AuditLog.Failed, failure.Message);
+            throw;
+        }
+
+        _failure = null;
+        machine.Options.AuditLog?.Record(action);
+        log.Info("renewed the certificates of this machine");
     }
 
     /// <summary>

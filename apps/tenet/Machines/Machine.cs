@@ -1,4 +1,5 @@
 using Tenet.CommandLine;
+using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
 using Tenet.Hosting;
@@ -16,7 +17,9 @@ internal sealed class Machine : IMachine
     private readonly MemberOptions _member;
     private readonly Dictionary<string, string> _shared;
     private readonly Lock _storing = new();
+    private readonly Lock _revoking = new();
     private volatile Member? _attached;
+    private RevokedCertificates? _revoked;
     private bool _isClosed;
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
@@ -52,6 +55,8 @@ internal sealed class Machine : IMachine
     public string PeerUrl => _member.AdvertisePeerUrls[0];
 
     public IMachineSecrets Secrets => Files;
+
+    public Func<IRevokedCertificates?> Revoked => NewestRevocations;
 
     /// <summary>Null while the member starts, or waits for its data.</summary>
     public Member? Running => _attached is { Failure.IsCompleted: false } member ? member : null;
@@ -91,13 +96,25 @@ internal sealed class Machine : IMachine
 
     /// <summary>Who this machine is.</summary>
     public RecordedMachine Identity() =>
-        new() { Name = _member.Name, Standby = _member.IsStandby, PeerUrl = _member.AdvertisePeerUrls[0], Key = ClusterCa.PinOf(Files.PublicKeyOf(MachineLayout.MemberKey)) };
+        new() { Name = _member.Name, Standby = _member.IsStandby, PeerUrl = _member.AdvertisePeerUrls[0], Key = Files.PinOf(MachineLayout.MemberKey), Revokes = true };
 
     /// <summary>Its entry in the cluster's record, with certificates of this CA.</summary>
     public RecordedMachine Entry(RecordedCa ca) =>
-        new(Identity()) { Ca = ca.Pin, ArchiveKeyIds = { Files.Keys.Ids }, Settings = { _shared }, ClientUrls = { _member.AdvertiseClientUrls } };
+        new(Identity()) { Ca = ca.Pin, RootKey = Files.PinOf(MachineLayout.RootKey), ArchiveKeyIds = { Files.Keys.Ids }, Settings = { _shared }, ClientUrls = { _member.AdvertiseClientUrls } };
 
     /// <summary>The peer URLs of the record's other machines.</summary>
     public IEnumerable<Uri> OthersIn(ClusterRecord record) =>
         record.Machines.Select(static machine => machine.PeerUrl).Except(_member.AdvertisePeerUrls).Select(static url => new Uri(url));
+
+    /// <summary>They never go back, also while the member restarts to heal.</summary>
+    private RevokedCertificates? NewestRevocations()
+    {
+        ClusterRecord? newest = RecordChanges.Newer(_attached?.Machines.Applied, Files.Record);
+        lock (_revoking)
+        {
+            if (newest is { Ca: not null } && newest.Revision > (_revoked?.Record.Revision ?? 0))
+                _revoked = new RevokedCertificates(newest, _revoked);
+            return _revoked;
+        }
+    }
 }

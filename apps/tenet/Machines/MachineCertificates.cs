@@ -26,7 +26,9 @@ internal sealed class MachineCertificates(PkiDirectory files, MemberOptions memb
         new(MachineLayout.RootCertificate, MachineLayout.RootKey, new Subject(AuthView.Root, [], IsClient: true)),
     ];
 
-    public bool AreDue(ClusterRecord record, DateTimeOffset now) => _wanted.Any(wanted => IsDue(wanted, record.Ca, now));
+    private string Owner => StampedSerial.OwnerOf(files.PinOf(MachineLayout.MemberKey));
+
+    public bool AreDue(ClusterRecord record, DateTimeOffset now) => HasRevokedRoot(record) || _wanted.Any(wanted => IsDue(wanted, record.Ca, now));
 
     /// <summary>Writes the CAs and the endpoints of the record.</summary>
     public void Trust(ClusterRecord record)
@@ -40,9 +42,66 @@ internal sealed class MachineCertificates(PkiDirectory files, MemberOptions memb
     public void Renew(ClusterRecord record, DateTimeOffset now)
     {
         Trust(record);
-        Authority authority = record.Ca.Open(files.Keys);
+        if (HasRevokedRoot(record))
+            ChangeRootKey(record, now);
         foreach (Wanted wanted in _wanted.Where(wanted => IsDue(wanted, record.Ca, now)))
-            files.Write(wanted.File, authority.Issue(wanted.Subject, files.PublicKeyOf(wanted.KeyFile), now, Lifetime) + ChainOf(record, now));
+            files.Write(wanted.File, Sign(wanted, wanted.KeyFile, record, now));
+    }
+
+    /// <summary>Gets the pin of the machine's next key. It makes one, unless that of an interrupted attempt is in the record.</summary>
+    public string StageKey(ClusterRecord? record)
+    {
+        FinishKeyChange();
+        string staged = PkiDirectory.Staged(MachineLayout.MemberKey);
+        string pin = files.PinOf(staged);
+        if (record?.MachineKeys.Any(known => known.Key == pin && known.Ca == record.Ca.Pin) != true)
+            files.MakeKey(staged);
+        return files.PinOf(staged);
+    }
+
+    /// <summary>Changes to the staged key, which the record must have, and to a new key for root.</summary>
+    /// <exception cref="CryptographicException">The CA cannot sign.</exception>
+    public void ChangeKeys(ClusterRecord record, DateTimeOffset now)
+    {
+        Trust(record);
+        Stage(MachineLayout.MemberKey, record, now);
+        files.PutInPlace(MachineLayout.MemberKey, MachineLayout.PeerCertificate, MachineLayout.ServerCertificate);
+        ChangeRootKey(record, now);
+    }
+
+    /// <summary>The renaming of the key decides a change. After a crash its certificates follow here, before the machine shows them to anybody.</summary>
+    public void FinishKeyChange()
+    {
+        if (!files.IsStaged(MachineLayout.MemberKey))
+            files.PutInPlace(MachineLayout.PeerCertificate, MachineLayout.ServerCertificate);
+    }
+
+    private void ChangeRootKey(ClusterRecord record, DateTimeOffset now)
+    {
+        files.MakeKey(PkiDirectory.Staged(MachineLayout.RootKey));
+        Stage(MachineLayout.RootKey, record, now);
+        files.PutInPlace(MachineLayout.RootKey, MachineLayout.RootCertificate);
+    }
+
+    private void Stage(string keyFile, ClusterRecord record, DateTimeOffset now)
+    {
+        foreach (Wanted wanted in _wanted.Where(wanted => wanted.KeyFile == keyFile))
+            files.Write(PkiDirectory.Staged(wanted.File), Sign(wanted, PkiDirectory.Staged(keyFile), record, now));
+    }
+
+    /// <summary>Root's certificate names the machine's key, and so ends with it.</summary>
+    private string Sign(Wanted wanted, string keyFile, ClusterRecord record, DateTimeOffset now)
+    {
+        StampedSerial? serial = wanted.IsRoot ? new(record.Stamp, Owner) : null;
+        return record.Ca.Open(files.Keys).Issue(wanted.Subject, files.PublicKeyOf(keyFile), now, Lifetime, serial) + ChainOf(record, now);
+    }
+
+    /// <summary>A new certificate would make copies of the key work again. A missing one may have been revoked too.</summary>
+    private bool HasRevokedRoot(ClusterRecord record)
+    {
+        using X509Certificate2? root = Load(MachineLayout.RootCertificate);
+        StampedSerial serial = (root is null ? null : StampedSerial.Read(root.SerialNumberBytes.Span)) ?? new(0, Owner);
+        return serial.Owner != Owner || record.Holders.Any(holder => holder.User == AuthView.Root && serial.Stamp < holder.ValidFrom);
     }
 
     private static IEnumerable<string> HostsOf(IEnumerable<string> urls) =>
@@ -64,6 +123,8 @@ internal sealed class MachineCertificates(PkiDirectory files, MemberOptions memb
         using X509Certificate2? present = Load(wanted.File);
         if (present is null || present.Issuer != issuer.Subject || ClusterCa.PinOf(present.PublicKey) != ClusterCa.PinOf(files.PublicKeyOf(wanted.KeyFile)))
             return true;
+        if (wanted.IsRoot && StampedSerial.Read(present.SerialNumberBytes.Span) is null)
+            return true;
         byte[]? names = present.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault()?.RawData;
         if (wanted.Subject.Hosts.Count > 0 && !Authority.NamesOf(wanted.Subject.Hosts).RawData.AsSpan().SequenceEqual(names))
             return true;
@@ -82,5 +143,8 @@ internal sealed class MachineCertificates(PkiDirectory files, MemberOptions memb
         }
     }
 
-    private sealed record Wanted(string File, string KeyFile, Subject Subject);
+    private sealed record Wanted(string File, string KeyFile, Subject Subject)
+    {
+        public bool IsRoot => File == MachineLayout.RootCertificate;
+    }
 }

@@ -15,6 +15,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
     private const string Questions = "ask the other machines";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UrgentInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<string, string?> _problems = new();
@@ -48,6 +49,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
         foreach (EtcdUrl url in options.ListenPeerUrls)
             MemberRun.RefuseTakenAddress(url, options.SocketReuse);
         MachineKeeper keeper = new(machine, clock, log);
+        await keeper.TryAsync(Certificates, () => Task.Run(machine.Certificates.FinishKeyChange));
         await keeper.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
         await keeper.TryAsync(Certificates, keeper._certificates.StepAsync);
         keeper._running = keeper.RunAsync();
@@ -64,7 +66,8 @@ internal sealed class MachineKeeper : IAsyncDisposable
     }
 
     private Task RunAsync() => Task.WhenAll(
-        RepeatAsync(Certificates, KeepCertificatesAsync),
+        FollowAsync(Certificates, KeepCertificatesAsync),
+        FollowAsync("revoke the certificates of removed users and members", RevokeAsync),
         RepeatAsync(Questions, _verdicts.AskAbsentAsync),
         RepeatAsync("ask the machines that have called", _verdicts.AskCallersAsync),
         RepeatAsync("put this machine's address into the member list", FollowAddressAsync),
@@ -78,6 +81,24 @@ internal sealed class MachineKeeper : IAsyncDisposable
             await TryAsync(duty, step);
         }
     }
+
+    /// <summary>Also runs the step soon after each change of the record, the users or the members.</summary>
+    private async Task FollowAsync(string duty, Func<Task> step)
+    {
+        object? Inputs() => _machine.Connected?.Revoker.Inputs;
+        object? seen = null;
+        long ranAt = _clock.GetTimestamp();
+        while (true)
+        {
+            await Task.Delay(UrgentInterval, _clock, _stopping.Token);
+            if (Equals(seen, Inputs()) && _clock.GetElapsedTime(ranAt) < Interval)
+                continue;
+            (seen, ranAt) = (Inputs(), _clock.GetTimestamp());
+            await TryAsync(duty, step);
+        }
+    }
+
+    private Task RevokeAsync() => _machine.Files.Compared.IsCompleted && _machine.Connected is { } member ? member.Revoker.KeepAsync(_stopping.Token) : Task.CompletedTask;
 
     private async Task TryAsync(string duty, Func<Task> step)
     {

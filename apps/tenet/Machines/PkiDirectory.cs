@@ -54,7 +54,7 @@ internal sealed class PkiDirectory(string directory) : IMachineSecrets
         _record = record;
     }
 
-    /// <summary>Makes the key if there is none. A key stays when its certificate is renewed, so the two always fit.</summary>
+    /// <summary>Makes the key if there is none.</summary>
     /// <exception cref="IOException">The file is no key.</exception>
     public PublicKey PublicKeyOf(string name)
     {
@@ -72,6 +72,30 @@ internal sealed class PkiDirectory(string directory) : IMachineSecrets
         }
 
         return new PublicKey(key);
+    }
+
+    /// <inheritdoc cref="PublicKeyOf"/>
+    public string PinOf(string name) => ClusterCa.PinOf(PublicKeyOf(name));
+
+    /// <summary>The name under which a file waits to replace this one.</summary>
+    public static string Staged(string name) => name + ".next";
+
+    public bool IsStaged(string name) => OsFileSystem.Instance.FileExists(this[Staged(name)]);
+
+    public void MakeKey(string name)
+    {
+        using ECDsa key = Authority.NewKey();
+        Write(name, key.ExportPkcs8PrivateKeyPem() + "\n");
+    }
+
+    /// <summary>Puts those that are staged in place. Nothing slow comes between them, because others read a key and its certificate at any time.</summary>
+    public void PutInPlace(params string[] names)
+    {
+        string[] staged = [.. names.Where(IsStaged)];
+        foreach (string name in staged)
+            OsFileSystem.Instance.Rename(this[Staged(name)], this[name]);
+        if (staged.Length > 0)
+            OsFileSystem.Instance.SyncDirectory(directory);
     }
 
     /// <returns>Null if there is no such file.</returns>

@@ -87,6 +87,11 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     private async Task JoinAsync(Installation installation, JoinToken token, CancellationToken cancellation)
     {
         JoinRequest request = new() { TokenId = token.Id, TokenSecret = token.Secret, Machine = installation.Machine.Identity() };
+
+        // A key that has had a certificate may have leaked. It stays until the cluster has admitted the next one.
+        bool changesKeys = installation.Machine.Files.Read(MachineLayout.PeerCertificate) is not null || installation.Machine.Files.Record is not null;
+        if (changesKeys)
+            (request.FormerKey, request.Machine.Key) = (request.Machine.Key, installation.Machine.Certificates.StageKey(record: null));
         if (!installation.IsConfigured && !_setup.Given().ContainsKey("name"))
             request.OtherName = $"{request.Machine.Name}-{request.Machine.Key[..NameDigits]}";
         JoinResponse admitted = await AskAnyAsync(token, request, cancellation);
@@ -103,6 +108,8 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         files.Store(new FoundingMark(admitted.ClusterId, ""));
         files.Store(admitted.Record);
         files.Write(MachineLayout.TokenId, token.Id);
+        if (changesKeys)
+            installation.Machine.Certificates.ChangeKeys(admitted.Record, DateTimeOffset.UtcNow);
         installation.Machine.Certificates.Renew(admitted.Record, DateTimeOffset.UtcNow);
     }
 

@@ -79,8 +79,17 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
 
     /// <summary>Records a machine's next key, before that machine uses it.</summary>
     /// <exception cref="RefusalException">There is no quorum, or the record lacks the machine.</exception>
-    public Task AnnounceKeyAsync(string key, string next, CancellationToken cancellation) => records.RevokeAsync(
-        record => (record.Machines.FirstOrDefault(machine => machine.Key == key) ?? throw EtcdErrors.MemberNotFound.ToException()).NextKey = next, cancellation);
+    public Task AnnounceKeyAsync(RecordedMachine own, string next, CancellationToken cancellation)
+    {
+        return records.RevokeAsync(Announce, cancellation);
+
+        void Announce(ClusterRecord record)
+        {
+            // The present key may still be recorded as the next one, if the CA has changed twice.
+            RecordedMachine recorded = record.MachineWith(own.Key, own.Name) ?? throw EtcdErrors.MemberNotFound.ToException();
+            (recorded.Key, recorded.NextKey) = (own.Key, next);
+        }
+    }
 
     /// <summary>Finds the members that are older, or that do not confirm this member's record in time.</summary>
     public async Task<Enforcement> SurveyAsync(TimeSpan timeout, CancellationToken cancellation)

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Google.Protobuf.Collections;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
@@ -27,7 +26,7 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
     public bool Counts(RecordedMachine machine) => machine.AwaitedUntil > Now || IsMember(machine);
 
     /// <summary>Drops every machine that is no member. One that was only admitted shows in no member list, and could still fetch the record.</summary>
-    public void KeepOnlyMembers(ClusterRecord record) => Drop(record.Machines, machine => !IsMember(machine));
+    public void KeepOnlyMembers(ClusterRecord record) => record.Machines.Drop(machine => !IsMember(machine));
 
     /// <summary>Gets the record, once a quorum has confirmed that this member still is one.</summary>
     /// <exception cref="RefusalException">That is not confirmed.</exception>
@@ -44,7 +43,7 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
     {
         if (request.Machine is not { Name.Length: > 0, Key.Length: > 0 } asked || !Uri.TryCreate(asked.PeerUrl, UriKind.Absolute, out Uri? url) || url.Scheme != "https")
             throw PkiErrors.BadMachine.ToException();
-        RecordedMachine machine = new() { Name = asked.Name, PeerUrl = asked.PeerUrl, Key = asked.Key, Standby = asked.Standby, AwaitedUntil = Now + GraceSeconds };
+        RecordedMachine machine = new() { Name = asked.Name, PeerUrl = asked.PeerUrl, Key = asked.Key, Revokes = asked.Revokes, Standby = asked.Standby, AwaitedUntil = Now + GraceSeconds };
 
         // Only the holder of a token may make a strict audit log wait for the disk.
         RequireValid(request, await records.ReadAsync(cancellation));
@@ -56,6 +55,7 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
         void Admit(ClusterRecord record)
         {
             RequireValid(request, record);
+            record.Machines.Drop(other => other.AwaitedUntil != 0 && other.Key == request.FormerKey);
             machine.Name = request.OtherName.Length > 0 && HasNamesake(record, asked) ? request.OtherName : asked.Name;
             RequireFree(machine);
             RequirePlace(machine, record);
@@ -91,8 +91,8 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
 
         // A member may move to the address that another has left, before that one has said where it is.
         bool HasLeft(RecordedMachine other) => machine.AwaitedUntil == 0 && other.Name != machine.Name && data.Members.Current.Members.Any(listed => listed.Name == other.Name);
-        Drop(record.Machines, other => other.PeerUrl == machine.PeerUrl && !HasLeft(other));
-        Drop(record.Machines, other => other.HasKey(machine.Key) && (other.Name == machine.Name || other.AwaitedUntil != 0));
+        record.Machines.Drop(other => other.PeerUrl == machine.PeerUrl && !HasLeft(other));
+        record.Machines.Drop(other => other.HasKey(machine.Key) && (other.Name == machine.Name || other.AwaitedUntil != 0));
         record.Machines.Add(machine);
         record.FormerPeerUrls.Remove(machine.PeerUrl);
     }
@@ -103,12 +103,6 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
         var was when was.PeerUrl == own.PeerUrl => new(own) { MovedFrom = was.MovedFrom, MovedMillis = was.MovedMillis },
         var was => new(own) { MovedFrom = was.PeerUrl, MovedMillis = member.Clock.GetUtcNow().ToUnixTimeMilliseconds() },
     };
-
-    private static void Drop<T>(RepeatedField<T> items, Func<T, bool> isOver)
-    {
-        foreach (T item in items.Where(isOver).ToArray())
-            items.Remove(item);
-    }
 
     private bool IsMember(RecordedMachine machine) => data.Members.Current.Members.Append(data.Members.Awaited).Any(listed => Is(listed, machine));
 
@@ -154,13 +148,8 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
 
     private void Tidy(ClusterRecord record)
     {
-        Drop(record.Machines, machine => !Counts(machine));
-        Drop(record.Tokens, token => token.Expires + GraceSeconds < Now);
-        foreach (RecordedCa ca in new[] { record.Ca, record.OldCa }.OfType<RecordedCa>())
-        {
-            Drop(ca.Users, user => data.Auth.Current.FindUser(user) is null);
-            Drop(ca.ShortLived, issued => data.Auth.Current.FindUser(issued.User) is null);
-        }
+        record.Machines.Drop(machine => !Counts(machine));
+        record.Tokens.Drop(token => token.Expires + GraceSeconds < Now);
 
         // Nobody can tell whether a user's new files are in use yet. So a CA that has signed for a user is retired only by a person.
         if (record.OldCa is { Users.Count: 0 } && !MembersOnOldCa(record).Any())

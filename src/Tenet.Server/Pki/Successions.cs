@@ -15,10 +15,13 @@ internal static class Successions
     public static ClusterRecord After(ClusterRecord earlier, RecordedMachine founder, RecordedSuccession succession)
     {
         ClusterRecord record = earlier.Clone();
+        DateTimeOffset now = DateTimeOffset.FromUnixTimeMilliseconds(succession.TimeMillis);
+        MachineKeys.Note(record, now);
         record.Revision += Revisions;
         record.Tokens.Clear();
         record.Machines.Clear();
         record.Machines.Add(founder);
+        MachineKeys.Note(record, now);
         record.Successions.Clear();
         record.Successions.AddRange(earlier.Successions.Append(succession).DistinctBy(static one => one.ClusterId).TakeLast(CountMax));
         IEnumerable<string> former = earlier.Machines.Select(static machine => machine.PeerUrl).Concat(earlier.FormerPeerUrls);

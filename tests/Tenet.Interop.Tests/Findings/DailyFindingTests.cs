@@ -87,7 +87,7 @@ public sealed class DailyFindingTests : IDisposable
         JsonNode status = await root.SeesOnlyAsync("critical prefix-full", "warning user-certificate-expires");
         await Eventually.TrueAsync("ca status marks the user", async _ => (await root.RunsAsync("ca", "status")).Contains("app (expired)", StringComparison.Ordinal));
         await root.FollowsAsync(status, "prefix-full", 0, "10");
-        await root.FollowsAsync(status, "user-certificate-expires", 0, "--output", _scratch["app"]);
+        await root.FollowsAsync(status, "user-certificate-expires", 0, "--valid-for=30d", "--output", _scratch["app"]);
         await root.SeesOnlyAsync("info prefix-refused-writes");
 
         Directory.Delete(logs, recursive: true);

@@ -14,6 +14,9 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 
     public string this[string path] => _scratch[path];
 
+    /// <summary>Finds a program by its name.</summary>
+    public Func<string, ServerBinary> Programs { get; set; } = Binaries.Built;
+
     private Dictionary<string, string> Variables => new() { ["TENET_DIR"] = _scratch.Path };
 
     public string[] Place => [.. name is null ? [] : new[] { "--name", name }, "--host", "127.0.0.1", "--port", $"{Port}"];
@@ -30,7 +33,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     }
 
     public RunningProgram Start(params string[] command) =>
-        Member = RunningProgram.Start(Binaries.Built("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [.. command, .. Place]);
+        Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [.. command, .. Place]);
 
     /// <returns>The token that it prints, if any.</returns>
     public async Task<string> ServeAsync(params string[] command)
@@ -67,7 +70,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         }
     }
 
-    public Task<ToolResult> RunAsync(string program, params string[] arguments) => Tool.RunAsync(Binaries.Built(program).FileName, [.. Binaries.Built(program).Prefix, .. arguments], null, Variables);
+    public Task<ToolResult> RunAsync(string program, params string[] arguments) => Tool.RunAsync(Programs(program).FileName, [.. Programs(program).Prefix, .. arguments], null, Variables);
 
     [GeneratedRegex(@"tenet1\.\S+")]
     private static partial Regex Token();

@@ -13,7 +13,8 @@ public sealed partial class PageTests(Images images)
     private const string Stories = "tests/Tenet.Interop.Tests/Shipped/Pages";
 
     /// <summary>These need several machines or Kubernetes, and have tests of their own.</summary>
-    private static readonly string[] Elsewhere = ["docs/operations/sites.md", "docs/operations/production.md", "docs/operations/kubernetes.md", "docs/operations/undo-kubernetes.md"];
+    private static readonly string[] Elsewhere =
+        ["docs/operations/credentials.md", "docs/operations/sites.md", "docs/operations/production.md", "docs/operations/kubernetes.md", "docs/operations/undo-kubernetes.md"];
 
     public static TheoryData<string> Pages =>
     [
