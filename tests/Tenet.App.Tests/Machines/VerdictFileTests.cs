@@ -9,7 +9,7 @@ public sealed class VerdictFileTests : IDisposable
     /// <summary>Version 1, with the seconds 100 to 110 and 200 to 210.</summary>
     private static readonly byte[] Served = Convert.FromHexString("20a5dc0b01000000000000000000000000000000000186a0000000000001adb00000000000030d400000000000033450".PadRight(1024, '0'));
 
-    private readonly Scratch _scratch = new();
+    private readonly TemporaryDirectory _scratch = new();
 
     public void Dispose() => _scratch.Dispose();
 

@@ -14,7 +14,7 @@ public sealed partial class PageTests(Images images)
 
     /// <summary>These need several machines or Kubernetes, and have tests of their own.</summary>
     private static readonly string[] Elsewhere =
-        ["docs/operations/sites.md", "docs/operations/production.md", "docs/operations/kubernetes.md", "docs/operations/undo-kubernetes.md", "docs/operations/kube-apiserver.md"];
+        [.. ((string[])["credentials", "kube-apiserver", "kubernetes", "machines", "production", "sites", "undo-kubernetes"]).Select(static page => $"docs/operations/{page}.md")];
 
     public static TheoryData<string> Pages =>
     [
