@@ -37,7 +37,7 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
         ShownMachine? shown = stream.RemoteCertificate is X509Certificate2 leaf ? new([leaf.RawData], request.CrossCertificates) : null;
         JoinResponse response = request.TokenId.Length > 0
             ? await AdmitAsync(request, AuditedAction.Join(request, caller), cancellation)
-            : await _recognition.AnswerAsync(request, shown, caller, record, cancellation);
+            : await _recognition.AnswerAsync(request, shown, caller, machine.Record ?? record, cancellation);
         await JoinProtocol.WriteAsync(stream, response, cancellation);
     }
 

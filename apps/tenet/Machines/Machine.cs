@@ -64,6 +64,9 @@ internal sealed class Machine : IMachine
     /// <summary>Null also while it has no leader.</summary>
     public Member? Connected => Running is { Ready.IsCompleted: true } member && member.Addresses.HasLeader ? member : null;
 
+    /// <summary>The newer of the member's record and the copy; null if there is neither.</summary>
+    public ClusterRecord? Record => RecordChanges.Newer(_attached?.Machines.Applied, Files.Record) is { Ca: not null } newest ? newest : null;
+
     public bool WasRemoved => _attached?.Failure is { IsCompletedSuccessfully: true, Result: MemberRemovedException.Line };
 
     public void Attach(Member member)
@@ -109,10 +112,10 @@ internal sealed class Machine : IMachine
     /// <summary>They never go back, also while the member restarts to heal.</summary>
     private RevokedCertificates? NewestRevocations()
     {
-        ClusterRecord? newest = RecordChanges.Newer(_attached?.Machines.Applied, Files.Record);
+        ClusterRecord? newest = Record;
         lock (_revoking)
         {
-            if (newest is { Ca: not null } && newest.Revision > (_revoked?.Record.Revision ?? 0))
+            if (newest is not null && newest.Revision > (_revoked?.Record.Revision ?? 0))
                 _revoked = new RevokedCertificates(newest, _revoked);
             return _revoked;
         }

@@ -37,7 +37,8 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
         };
     }
 
-    private static bool IsPeer(Dispute met) => met is { Theirs: null, Ours: null, Source.IsCurrent: true };
+    private bool IsPeer(Dispute met) =>
+        met is { Theirs: null, Ours: null, Source: { IsCurrent: true } answer } && MachineKeys.Revoked(own).All(revoked => revoked.Key != answer.Key);
 
     private bool IsForeign(Claim claim) => Claim.FirstOnlyIn([claim], _successions) is not null;
 

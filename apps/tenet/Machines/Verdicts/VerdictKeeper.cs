@@ -86,7 +86,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
 
     private async Task AskAsync(Func<ClusterRecord, IEnumerable<string>> choose, Claim[] heard, Verdict stored)
     {
-        if (RecordChanges.Newer(machine.Running?.Machines.Applied, machine.Files.Record) is not { Ca: not null } own)
+        if (machine.Record is not { } own)
             return;
         string[] urls = [.. choose(own).Except(_ownUrls.Keys)];
         if (urls.Length > 0 || heard.Length > 0 || machine.News.MovedTo is not null)
