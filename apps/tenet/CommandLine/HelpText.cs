@@ -24,6 +24,9 @@ internal static class HelpText
           tenet take-over [flags]
             Make the standby on this machine a cluster, after the loss of the main site.
 
+          tenet reset [flags]
+            Delete the keys, the configuration and the data of a machine that is no member any more.
+
           tenet grpc-proxy start [flags]
             Run the gRPC proxy.
 

@@ -11,6 +11,9 @@ internal static class ArchiveAccess
     /// <summary>It stays, because a bucket may forbid deletions.</summary>
     private const string Probe = "probe";
 
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FirstBackupWait = TimeSpan.FromSeconds(10);
+
     /// <exception cref="IOException">This machine could not continue the archive.</exception>
     public static void Require(IArchiveStore? store, CancellationToken cancellation)
     {
@@ -36,6 +39,23 @@ internal static class ArchiveAccess
         string probe = Path.Combine(directory, $"probe-{Guid.NewGuid():n}.writing");
         OsFileSystem.Instance.Open(probe, FileOpenMode.CreateNew, FileAccess.ReadWrite).Dispose();
         OsFileSystem.Instance.DeleteFile(probe);
+    }
+
+    /// <summary>Waits a little for the first copy and its restore test, which <c>tenetctl backup status</c> needs.</summary>
+    /// <returns>False if they are not there yet.</returns>
+    public static async Task<bool> AwaitFirstBackupAsync(IArchiveStore store, ulong cluster)
+    {
+        using CancellationTokenSource deadline = new(FirstBackupWait);
+        try
+        {
+            while (store.List($"{HexId.Text(cluster)}/proof/", deadline.Token).Count == 0)
+                await Task.Delay(Pause, deadline.Token);
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            return false;
+        }
     }
 
     /// <summary>An archive that a machine gets later must be its cluster's, or empty.</summary>

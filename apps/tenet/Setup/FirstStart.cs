@@ -15,6 +15,8 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
 
+    private readonly bool _founds = installation.IsFounding;
+
     private IEnumerable<EtcdUrl> ClientUrls => installation.Machine.Options.ListenClientHttpUrls.Concat(installation.Machine.Options.ListenClientUrls);
 
     private bool HasNewAddress => installation.Machine.Files.Record?.Machines.All(machine => machine.PeerUrl != installation.Machine.PeerUrl) == true;
@@ -93,7 +95,11 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             if (waited.Elapsed < reportAt && !await HasItsPlaceAsync())
                 continue;
             if (await ProblemAsync() is not { } problem)
+            {
+                await installation.AsMemberAsync(AwaitFirstBackupAsync);
                 return true;
+            }
+
             if (waited.Elapsed < reportAt)
                 continue;
             Warn($"waiting: {problem}");
@@ -103,6 +109,12 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         }
 
         return false;
+    }
+
+    private async Task AwaitFirstBackupAsync()
+    {
+        if (_founds && installation.Machine is { Options.Archive: { } store, Files.Mark: { } mark } && !await ArchiveAccess.AwaitFirstBackupAsync(store, mark.ClusterId))
+            Warn("The first backup is not finished yet. 'tenetctl backup status' says when it is.");
     }
 
     /// <summary>The files are read for each call, because the member may yet renew or mend them.</summary>

@@ -1,8 +1,9 @@
 using Tenet.App.Machines;
+using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
-using Tenet.Foundation.Net;
 using Tenet.Foundation.Randomness;
+using Tenet.Offline.Plans;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
 using Tenet.Server.Pki;
@@ -16,8 +17,6 @@ namespace Tenet.App.Setup;
 /// <summary>What <c>tenet init</c> does on an empty machine. The member's own decision says whether a cluster may be founded or restored; this is its plan.</summary>
 internal sealed class Founding(Installation installation, RestoreRequest? restore, ILog log) : IPlanSource
 {
-    private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
-
     /// <summary>The mode is the default. It is written because etcd needs it in a file. etcd and older versions have no upkeep, and follow the retention.</summary>
     private static readonly Dictionary<string, string> FirstSettings = new()
     {
@@ -27,20 +26,33 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         ["client-cert-gateway-identity"] = "true",
     };
 
+    private MemberEnvironment _environment = null!;
+    private ArchiveHandover? _archive;
+
+    /// <summary>True if the operator knows that nobody writes to the archive.</summary>
+    public bool AssumesStopped { get; init; }
+
+    /// <summary>What the operator must know of the new cluster, a line each.</summary>
+    public List<string> Remarks { get; } = [];
+
     public bool RequiresAuthentication => true;
 
     public string AdviceAfterLoss => restore is not null
         ? "A snapshot needs an empty archive. To restore from this one, give --restore=latest instead"
-        : "If it runs, use 'tenet join'. If it is lost, add --restore=latest and --backup-key-file. "
+        : "If it runs, use 'tenet join'. If it is lost, add --restore=latest and --backup-key-file, and for a drill also --copy. "
             + $"For a new cluster, give an empty archive, and move {Path.GetDirectoryName(installation.ConfigurationPath)} away";
 
     private Machine Machine => installation.Machine;
 
+    private MemberOptions Staged => installation.Member with { DataDirectory = Path.Combine(installation.Member.DataDirectory, FoundingFiles.StagingName) };
+
     /// <exception cref="IOException">No cluster may be founded, or the restore has failed.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        MemberEnvironment environment = new() { Files = OsFileSystem.Instance, Log = log, Random = new SeededRandom(0), Archive = Machine.Options.Archive, StartCancellation = cancellation };
-        await new PlannedStart(installation.Member, environment, this).TryAsync(new FoundingFiles(installation.Member, environment).HasDatabase, removedId: 0);
+        _environment = new() { Files = OsFileSystem.Instance, Log = log, Random = new SeededRandom(0), Archive = Machine.Options.Archive, StartCancellation = cancellation };
+        if (Machine.Options.Archive is { } store)
+            _archive = new ArchiveHandover(new ArchiveObjects(store), Timelines.Read(new ArchiveObjects(store), cancellation), log);
+        await new PlannedStart(installation.Member, _environment, this).TryAsync(new FoundingFiles(installation.Member, _environment).HasDatabase, removedId: 0);
     }
 
     public Task<ClusterPlan> ReadAsync(CancellationToken cancellation) =>
@@ -52,43 +64,89 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
     /// <summary>Comes before the data is in place. So the record and the certificates are made here, and a refusal leaves no data.</summary>
     public async Task WriteMarkAsync(FoundingMark mark, CancellationToken cancellation)
     {
+        FoundingMark? attempt = Machine.Files.Mark is { } stored && stored.Token == mark.Token ? stored : null;
+        ClusterRecord? earlier = restore is null or CopyRequest ? null : await ReplacedAsync(mark, attempt, cancellation);
+        if (attempt is not null && attempt.ClusterId != mark.ClusterId)
+            _archive?.Release(attempt.ClusterId);
+        try
+        {
+            await (_archive?.ReserveAsync(mark.ClusterId, cancellation) ?? Task.CompletedTask);
+            if (restore is { IsFromArchive: true } && !AssumesStopped)
+                await _archive!.RequireNoWriterAsync(Predecessor.LongestInterval(earlier) ?? installation.Member.ArchiveInterval, cancellation);
+            Store(mark, earlier);
+        }
+        catch
+        {
+            _archive?.Release(mark.ClusterId);
+            throw;
+        }
+    }
+
+    private static ClusterRecord? RecordIn(string path)
+    {
+        using Backend database = Backend.Open(OsFileSystem.Instance, path, new BackendOptions { ReadOnly = true });
+        return new ClusterRecordStore(database).Current;
+    }
+
+    private void Store(FoundingMark mark, ClusterRecord? earlier)
+    {
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        ClusterRecord? earlier = restore is null ? null : RecordChanges.Newer(Restored(), Machine.Files.Record);
-        if (earlier is not null)
-            await Task.WhenAll(Machine.OthersIn(earlier).Select(address => RequireStoppedAsync(address, earlier, cancellation)));
-        installation.Draft(earlier?.Machines.FirstOrDefault(static machine => machine.AwaitedUntil == 0)?.Settings ?? (IDictionary<string, string>)FirstSettings);
+        ClusterRecord? original = restore is CopyRequest ? RecordIn(Staged.BackendPath) : null;
+        Inherit(earlier ?? original);
         RecordedCa ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now);
-        RecordedSuccession succession = new() { ClusterId = mark.ClusterId, TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ContinuesArchive = restore is { IsFromArchive: true } };
+        RecordedSuccession succession = new() { ClusterId = mark.ClusterId, TimeMillis = now.ToUnixTimeMilliseconds(), ContinuesArchive = restore is { IsFromArchive: true } };
         ClusterRecord record = earlier is null
-            ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Machines = { Machine.Entry(ca) } }
+            ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Machines = { Machine.Entry(ca) }, Quotas = { original?.Quotas ?? [] } }
             : Successions.After(earlier, Machine.Entry(ca), succession);
         record.Ca = ca;
         record.Tokens.Add(JoinToken.Create(Machine.Files.Keys, now + JoinToken.DefaultLifetime));
         Machine.Certificates.Renew(record, now);
+        if (restore is CopyRequest)
+            CopyRequest.Store(record, Staged.BackendPath, _environment);
         Machine.Files.Store(record);
         Machine.Files.Store(mark);
     }
 
-    private static async Task RequireStoppedAsync(Uri address, ClusterRecord record, CancellationToken cancellation)
+    /// <summary>An archive is never inherited. Only the one that the command began with has been checked.</summary>
+    private void Inherit(ClusterRecord? record)
+    {
+        IDictionary<string, string> settings = record?.Machines.FirstOrDefault(static machine => machine.AwaitedUntil == 0)?.Settings ?? (IDictionary<string, string>)FirstSettings;
+        bool IsTaken(string name) => restore is CopyRequest ? SharedSettings.FitsCopy(name) : name != "backup-url";
+        installation.Draft(settings.Where(setting => IsTaken(setting.Key)));
+        string left = string.Join(", ", SharedSettings.Known(settings).Select(static setting => setting.Key).Where(name => !IsTaken(name)).Order(StringComparer.Ordinal));
+        if (restore is CopyRequest)
+            Remarks.Add("This is a copy with its own CA and key. Its users need new files: 'tenetctl user issue'.");
+        if (left.Length > 0 && (restore is CopyRequest || _archive is null))
+            Remarks.Add($"These settings of the original were left out: {left}.");
+    }
+
+    /// <summary>The newest record counts, so that a restore brings back no retired CA and no revoked certificate.</summary>
+    private async Task<ClusterRecord?> ReplacedAsync(FoundingMark mark, FoundingMark? attempt, CancellationToken cancellation)
+    {
+        ClusterRecord? restored = RecordIn(Staged.BackendPath);
+        ClusterRecord? archived = restore is ArchiveRequest request ? LatestIn(request, restored) : null;
+        ClusterRecord? own = Predecessor.Without(Machine.Files.Record, [mark.ClusterId, attempt?.ClusterId]);
+
+        // What an earlier drill has left here may have a higher revision, and still know less.
+        bool isStranger = archived?.Ca is not null && attempt is null && !_archive!.Has(Machine.Files.Mark?.ClusterId ?? 0);
+        ClusterRecord? newest = RecordChanges.Newer(RecordChanges.Newer(restored, archived), isStranger ? null : own);
+        await Predecessor.RequireStoppedAsync(Machine, newest, cancellation);
+        if (archived is null && newest?.Ca is not null && (own is null || attempt is not null || own.Revision < newest.Revision))
+            Remarks.Add("The CA and the certificates are those of the backup's moment. Repeat each later 'tenetctl user revoke', 'ca rotate' and 'ca retire'.");
+        return newest;
+    }
+
+    /// <returns>Null if the archive's end cannot be read, which may be why an earlier moment is restored.</returns>
+    private ClusterRecord? LatestIn(ArchiveRequest request, ClusterRecord? restored)
     {
         try
         {
-            if (!await JoinConnection.CallAsync(Outgoing.Direct, address, null, AskingTimeout, server => Task.FromResult(server.HasData && server.IsOf(record, DateTimeOffset.UtcNow)), cancellation))
-                return;
+            return request.IsLatest ? restored : RecordIn(request.BuildLatest(Staged, _environment));
         }
-        catch (IOException)
+        catch (IOException failure)
         {
-            // A person has said that the cluster is lost, and lost machines do not answer.
-            return;
+            log.Warn($"cannot read the newest CA and revocations from the archive: {failure.Message}");
+            return null;
         }
-
-        throw new IOException($"a member of this cluster still runs with its data at {address.Authority}. Use 'tenet join', or stop all members and move their data away");
-    }
-
-    private ClusterRecord? Restored()
-    {
-        MemberOptions staged = installation.Member with { DataDirectory = Path.Combine(installation.Member.DataDirectory, FoundingFiles.StagingName) };
-        using Backend database = Backend.Open(OsFileSystem.Instance, staged.BackendPath, new BackendOptions { ReadOnly = true });
-        return new ClusterRecordStore(database).Current;
     }
 }

@@ -1,6 +1,6 @@
+using System.Security.Cryptography;
 using System.Text;
 using Tenet.App.Machines;
-using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
@@ -17,13 +17,9 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
 {
     private const int KeyBytes = 32;
 
-    /// <summary>etcd's advice: clients may have seen revisions that a snapshot does not have.</summary>
-    private const ulong SnapshotBump = 1_000_000_000;
-
     private readonly SetupFlags _setup = new(flags);
-    private readonly Flag<string> _keyFile = flags.Text("backup-key-file", "", "file with the key of the archive and of the CA, as it was kept (default: a new key)");
-    private readonly Flag<string> _moment = flags.Text("restore", "", "make the cluster from the archive: latest, a time, a revision or a point");
-    private readonly Flag<string> _snapshot = flags.Text("snapshot", "", "make the cluster from this snapshot of etcd or Tenet");
+    private readonly RestoreFlags _source = new(flags);
+    private readonly List<string> _remarks = [];
 
     public static Command Create(MemberRunner runMember)
     {
@@ -36,6 +32,9 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
                 the member runs in the foreground. The command can be repeated, and never overwrites data. On any machine that is set up,
                 it applies new flags, such as --host or --backup-url, and restarts the service for them.
 
+                --restore and --snapshot replace a lost cluster, with its CA. With --copy they make a second cluster, which has only the data, users
+                and quotas of the first. Beside --copy --restore, --backup-url and --backup-key-file name the archive that is read.
+
                 {SetupFlags.MoreFlags} Machines that join take them over.
                 """,
             CheckArguments = static arguments => arguments.Count > 0 ? "init takes no arguments" : null,
@@ -46,14 +45,20 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
 
     private async Task<int> RunAsync(Invocation invocation)
     {
-        RestoreRequest? restore = Request();
-        byte[]? keys = GivenKeys();
         using Installation installation = new(_setup);
+        RestoreRequest? restore = _source.Request(_setup);
+        byte[]? keys = _source.KeysToKeep();
         installation.Open(OwnAddress.Find, getsData: restore is not null);
         if (restore is not null)
             RequireRestorable(installation, restore, keys);
         else if (installation.HasLog && !installation.IsConfigured)
             throw new IOException("a restore was interrupted on this machine: repeat that command");
+
+        if (_source.IsCopy && installation.IsConfigured)
+        {
+            installation.OpenAnew(OwnAddress.Find);
+            _remarks.Add($"This machine's former settings are in {installation.ConfigurationPath}{Installation.BeforeCopy}.");
+        }
 
         bool movesEmpty = installation.Moves && !installation.HasLog;
         if (movesEmpty && restore is null && !installation.IsFounding)
@@ -62,68 +67,87 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
         // A configured machine that has lost its data must get it from its peers. A cluster that has never started is founded again at its new address.
         if (!installation.IsConfigured || restore is not null || movesEmpty)
         {
-            await using FileStream? snapshot = _snapshot.IsGiven ? File.OpenRead(_snapshot.Value) : null;
+            await using FileStream? snapshot = restore is SnapshotRequest given ? File.OpenRead(given.File) : null;
             await installation.WriteAsync(() => FoundAsync(installation, restore, keys, snapshot, invocation), invocation.Cancellation);
         }
         else
         {
-            if (keys is not null && !ArchiveKeys.Read(OsFileSystem.Instance, _keyFile.Value).Ids.All(installation.Machine.Files.Keys.Has))
+            if (keys is not null && !_source.Keys.Ids.All(installation.Machine.Files.Keys.Has))
                 invocation.Console.Error.Line($"warning: --backup-key-file is not used. This machine keeps the keys in {installation.Machine.Files[MachineLayout.ArchiveKeys]}");
             await installation.UpdateAsync([], invocation.Cancellation);
         }
 
-        return await new FirstStart(installation, _setup, invocation, runMember).RunAsync(NextSteps(installation.Machine) + WhatToKeep(installation.Machine));
+        string remarks = string.Concat(_remarks.Select(static remark => remark + "\n"));
+        return await new FirstStart(installation, _setup, invocation, runMember).RunAsync(remarks + NextSteps(installation.Machine) + WhatToKeep(installation.Machine));
     }
-
-    private RestoreRequest? Request()
-    {
-        if (_moment.IsGiven && _snapshot.IsGiven)
-            throw new CommandException(ExitCode.BadArguments, "give either --restore or --snapshot");
-
-        // A script's unset variable must not found an empty cluster.
-        if (_moment is { IsGiven: true, Value: "" } || _snapshot is { IsGiven: true, Value: "" })
-            throw new CommandException(ExitCode.BadArguments, "--restore needs a moment such as latest, and --snapshot a file");
-        if (_snapshot.IsGiven)
-            return new SnapshotRequest(_snapshot.Value, SnapshotBump, Replaces: 0);
-        return _moment.IsGiven ? new ArchiveRequest(_moment.Value, Replaces: 0) : null;
-    }
-
-    private byte[]? GivenKeys() => ArchiveKeys.Read(OsFileSystem.Instance, _keyFile.Value) == ArchiveKeys.None ? null : File.ReadAllBytes(_keyFile.Value);
 
     private static void RequireRestorable(Installation installation, RestoreRequest restore, byte[]? keys)
     {
-        if (restore.IsFromArchive && (installation.Machine.Options.Archive is null || (keys is null && !installation.IsConfigured)))
+        if (restore is ArchiveRequest { Source: null } && (installation.Machine.Options.Archive is null || (keys is null && !installation.IsConfigured)))
             throw new CommandException(ExitCode.BadArguments, "--restore needs --backup-url, and as --backup-key-file the key that was kept");
 
         // The data of an interrupted restore has served nobody, and is made again.
         if (installation.HasLog && !installation.IsFounding)
         {
             throw new IOException(
-                $"nothing was restored, because this machine has data. 'tenet init' alone starts it. To replace it, stop all members and move {installation.Member.MemberDirectory} away");
+                $"nothing was restored, because this machine has data. 'tenet init' alone starts it. To replace it, stop all members and move {installation.Member.MemberDirectory} away. "
+                + "After a drill, run 'tenet reset' before the next --copy");
         }
     }
 
-    private static async Task FoundAsync(Installation installation, RestoreRequest? restore, byte[]? keys, FileStream? snapshot, Invocation invocation)
+    private async Task FoundAsync(Installation installation, RestoreRequest? restore, byte[]? keys, FileStream? snapshot, Invocation invocation)
     {
         PkiDirectory files = installation.Machine.Files;
-        ArchiveAccess.Require(installation.Machine.Options.Archive, invocation.Cancellation);
-
-        // A key is in use once there is a mark. Before that it may be a wrong one from an earlier attempt.
-        byte[]? stored = files.Read(MachineLayout.ArchiveKeys);
-        if (stored is not null && keys is not null && files.Mark is not null && !stored.SequenceEqual(keys))
-            throw new IOException($"{files[MachineLayout.ArchiveKeys]} has other keys, and is never overwritten. Leave --backup-key-file out, or add its keys to that file");
-        files.Write(MachineLayout.ArchiveKeys, keys ?? stored ?? Encoding.ASCII.GetBytes(Convert.ToBase64String(SecureRandom.Bytes(KeyBytes)) + "\n"));
+        bool hadKeys = files.Read(MachineLayout.ArchiveKeys) is not null;
         string copy = Path.Combine(installation.Member.DataDirectory, "member.restoring-db.given");
         try
         {
+            ArchiveAccess.Require(installation.Machine.Options.Archive, invocation.Cancellation);
+            if (_source.IsCopy)
+                Forget(files);
+            StoreKeys(files, keys);
             if (restore is SnapshotRequest given)
                 restore = given with { File = await CopyAsync(snapshot!, copy) };
-            await new Founding(installation, restore, restore is null ? NoLog.Instance : OfflineCommands.Log(invocation)).RunAsync(invocation.Cancellation);
+            ILog log = restore is null ? NoLog.Instance : OfflineCommands.Log(invocation);
+            Founding founding = new(installation, _source.IsCopy ? new CopyRequest(restore!) : restore, log) { AssumesStopped = _source.AssumesStopped };
+            await founding.RunAsync(invocation.Cancellation);
+            _remarks.AddRange(founding.Remarks);
+        }
+        catch (Exception refused) when (refused is IOException or CryptographicException && restore is not null && !_source.IsCopy && !refused.Message.Contains("--copy", StringComparison.Ordinal))
+        {
+            throw new IOException($"{refused.Message.TrimEnd('.')}. For a drill, or to get the data under a new CA and key, add --copy", refused);
         }
         finally
         {
             File.Delete(copy);
+
+            // A restore that was refused leaves no key of production on this machine.
+            if (keys is not null && !hadKeys && files.Read(MachineLayout.Mark) is null)
+                File.Delete(files[MachineLayout.ArchiveKeys]);
         }
+    }
+
+    /// <summary>A copy has nothing of the cluster that was here. Only a key that was in use is kept aside, because it may be the last one of an archive.</summary>
+    private static void Forget(PkiDirectory files)
+    {
+        const string KeptKeys = $"{MachineLayout.ArchiveKeys}.";
+        if (files.Read(MachineLayout.Mark) is not null && files.Read(MachineLayout.ArchiveKeys) is { } used)
+            files.Write($"{KeptKeys}{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}", used);
+        foreach (string file in Directory.GetFiles(files[""]).Where(static file => !Path.GetFileName(file).StartsWith(KeptKeys, StringComparison.Ordinal)))
+            File.Delete(file);
+    }
+
+    /// <summary>A key is in use once there is a mark. Before that it is from an earlier attempt, and may be wrong or another cluster's.</summary>
+    private static void StoreKeys(PkiDirectory files, byte[]? keys)
+    {
+        byte[]? stored = files.Read(MachineLayout.ArchiveKeys);
+        if (stored is not null && keys is not null && files.Mark is not null && !stored.SequenceEqual(keys))
+        {
+            throw new IOException(
+                $"{files[MachineLayout.ArchiveKeys]} has other keys, and is never overwritten. Leave --backup-key-file out, or add its keys to that file. After a drill, run 'tenet reset'");
+        }
+
+        files.Write(MachineLayout.ArchiveKeys, keys ?? stored ?? Encoding.ASCII.GetBytes(Convert.ToBase64String(SecureRandom.Bytes(KeyBytes)) + "\n"));
     }
 
     /// <summary>The service's user makes the data, and may not open root's snapshot.</summary>

@@ -16,6 +16,8 @@ namespace Tenet.App.Setup;
 /// </summary>
 internal sealed class Installation : IDisposable
 {
+    public const string BeforeCopy = ".before-copy";
+
     private readonly SetupFlags _flags;
     private readonly FileStream _lock;
     private Dictionary<string, string> _defaults = [];
@@ -39,7 +41,7 @@ internal sealed class Installation : IDisposable
     public SystemdService? Service { get; }
 
     /// <summary>True if an earlier command has written the configuration.</summary>
-    public bool IsConfigured { get; }
+    public bool IsConfigured { get; private set; }
 
     public string ConfigurationPath => Path.Combine(_flags.Directory, MachineLayout.Configuration);
 
@@ -85,6 +87,13 @@ internal sealed class Installation : IDisposable
             throw new IOException($"{Member.DataDirectory} has the data of a member already. Move it away, or give another --data-dir");
     }
 
+    /// <summary>Drafts a configuration as on a new machine. The stored one may point at another cluster's archive, and is set aside before there is data.</summary>
+    public void OpenAnew(Func<string?> findHost)
+    {
+        (IsConfigured, _changed) = (false, []);
+        Open(findHost);
+    }
+
     /// <summary>Drafts the configuration with the cluster's settings. The command line ranks above them. An existing file takes none.</summary>
     public void Draft(IEnumerable<KeyValuePair<string, string>> shared, string? memberName = null)
     {
@@ -100,19 +109,25 @@ internal sealed class Installation : IDisposable
     /// <summary>Makes the directories, lets a step fill them as the member's user, and then writes the configuration.</summary>
     public async Task WriteAsync(Func<Task> step, CancellationToken cancellation)
     {
-        if (IsConfigured && Service is not null)
+        if (_former is not null && Service is not null)
             SystemdService.Stop();
         if (_former is not null && await _former.RunsAsync(cancellation))
             throw StillRuns();
         Place.RequireFreePorts(null);
         await PrepareAsync();
         Paths.CreateArchive();
+        if (_former is not null && !IsConfigured)
+        {
+            OsFileSystem.Instance.Rename(ConfigurationPath, ConfigurationPath + BeforeCopy);
+            OsFileSystem.Instance.SyncDirectory(_flags.Directory);
+        }
+
         await AsMemberAsync(step);
         await AsMemberAsync(() => StoredVerdict.Write(Machine.Files, Verdict.Member));
 
         // The step may have brought the cluster's settings.
         await PrepareAsync();
-        if (_flags.Given().ContainsKey("backup-url") && !IsFounding)
+        if (_flags.Given().ContainsKey("backup-url"))
             await AsMemberAsync(() => ArchiveAccess.RequireOwnAsync(Machine, cancellation));
         Save();
     }
@@ -172,7 +187,7 @@ internal sealed class Installation : IDisposable
 
     private static IOException StillRuns() => new("nothing was changed, because the member still runs. Stop it, and repeat this command");
 
-    private Task AsMemberAsync(Func<Task> step) => Service?.Account.RunAsync(step) ?? step();
+    public Task AsMemberAsync(Func<Task> step) => Service?.Account.RunAsync(step) ?? step();
 
     private Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
 

@@ -77,7 +77,7 @@ internal sealed class MemberPlace(Machine machine)
 
     private static bool IsSame(string path, string other) => Path.GetRelativePath(path, other) == ".";
 
-    private bool IsDatabaseOpen()
+    public bool IsDatabaseOpen()
     {
         using IFile? database = HasDatabase ? OsFileSystem.Instance.Open(Member.BackendPath, FileOpenMode.Existing, FileAccess.Read) : null;
         return database?.TryLock(FileLockKind.Flock, exclusive: false) == false;

@@ -9,14 +9,14 @@ namespace Tenet.App.Setup;
 /// <summary>Runs a member with these arguments until it stops, and gives the exit code.</summary>
 internal delegate Task<int> MemberRunner(string[] arguments);
 
-/// <summary><c>init</c>, <c>join</c> and <c>take-over</c>.</summary>
+/// <summary><c>init</c>, <c>join</c>, <c>take-over</c> and <c>reset</c>.</summary>
 internal static class SetupCommands
 {
-    public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join" or "take-over", ..];
+    public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join" or "take-over" or "reset", ..];
 
     public static Command Create(MemberRunner runMember) =>
         new Command("tenet", "a member of a Tenet or etcd cluster")
-            .Add(Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)), Guarded(TakeOverCommand.Create(runMember), needsTls: false));
+            .Add(Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)), Guarded(TakeOverCommand.Create(runMember), needsTls: false), Guarded(ResetCommand.Create()));
 
     public static Task<int> RunAsync(IReadOnlyList<string> arguments, MemberRunner runMember) =>
         new CommandProgram(Create(runMember)).RunAsync(arguments, CommandConsole.OfProcess());

@@ -25,18 +25,19 @@ internal sealed class SetupFlags
     private readonly Flag<string> _host;
     private readonly Flag<uint> _port;
     private readonly Flag<string> _peers;
-    private readonly Flag<bool> _noStart;
+    private readonly Flag<bool>? _noStart;
     private readonly List<Flag> _ofMember = [];
 
     /// <param name="flags">The command's flags.</param>
     /// <param name="isSetUp">True for a command that needs no settings, because the machine has them.</param>
-    public SetupFlags(FlagSet flags, bool isSetUp = false)
+    /// <param name="canStart">False for a command that starts no member.</param>
+    public SetupFlags(FlagSet flags, bool isSetUp = false, bool canStart = true)
     {
         _directory = flags.Text("dir", "", $"directory of the configuration and the certificates (default: ${MachineLayout.Variable}, or {MachineLayout.SystemDirectory})");
         _host = flags.Text("host", "", "DNS name or IP address at which members and clients reach this machine (default: its IP address)");
         _port = flags.Unsigned32("port", 2379, "port for clients. The next is for members, and the one after that for metrics");
         _peers = flags.Text("peer", "", "new address of another machine, if all have moved: HOST or HOST:PEER_PORT, comma-separated");
-        _noStart = flags.Switch("no-start", false, "only write the files");
+        _noStart = canStart ? flags.Switch("no-start", false, "only write the files") : null;
         _host.IsHidden = _port.IsHidden = _peers.IsHidden = isSetUp;
         foreach (MemberFlag flag in isSetUp ? [] : SharedSettings.Writable)
         {
@@ -48,12 +49,23 @@ internal sealed class SetupFlags
 
     public string Directory => Path.TrimEndingDirectorySeparator(Path.GetFullPath(_directory.Value.Length > 0 ? _directory.Value : MachineLayout.Directory));
 
-    public bool Starts => !_noStart.Value;
+    /// <summary>The default of <c>--data-dir</c>.</summary>
+    public string DataDirectory => Directory == MachineLayout.SystemDirectory ? "/var/lib/tenet" : Path.Combine(Directory, "data");
+
+    public bool Starts => _noStart is { Value: false };
 
     public bool NamesHost => _host.Value.Length > 0;
 
     /// <param name="port">The port of those that name none.</param>
     public string[] PeerUrls(string port) => [.. _peers.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(peer => PeerUrl(peer, port))];
+
+    /// <summary>Gets the value of a flag, which then is no setting of the member.</summary>
+    public string Take(string name)
+    {
+        Flag taken = _ofMember.Single(flag => flag.Name == name);
+        _ofMember.Remove(taken);
+        return taken.ValueText;
+    }
 
     /// <summary>The settings that the command line has.</summary>
     public Dictionary<string, string> Given() => _ofMember.Where(static flag => flag.IsGiven).ToDictionary(
@@ -79,7 +91,7 @@ internal sealed class SetupFlags
         return new()
         {
             ["name"] = Dns.GetHostName(),
-            ["data-dir"] = Directory == MachineLayout.SystemDirectory ? "/var/lib/tenet" : Path.Combine(Directory, "data"),
+            ["data-dir"] = DataDirectory,
             ["listen-client-urls"] = $"https://{listened}:{port}",
             ["advertise-client-urls"] = $"https://{named}:{port}",
             ["listen-peer-urls"] = $"https://{listened}:{port + 1}",

@@ -67,6 +67,18 @@ internal sealed class SystemdService(ServiceAccount account)
         Run("sync", "--file-system", DropIn);
     }
 
+    /// <summary>A service without the drop-in is somebody else's. The drop-in goes last: without it, the service would found a cluster at the next boot.</summary>
+    public static void Remove()
+    {
+        if (!File.Exists(DropIn))
+            return;
+        Stop();
+        Run("systemctl", "disable", "--quiet", Unit);
+        Run("sync", "--file-system", DropIn);
+        File.Delete(DropIn);
+        Run("systemctl", "daemon-reload");
+    }
+
     public static void NoteChange() => File.WriteAllText(ChangeNote, "");
 
     public static void Start() => Run("systemctl", "start", "--no-block", Unit);

@@ -12,6 +12,11 @@ internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = nu
 
     public ArchiveKeys Keys { get; } = keys ?? ArchiveKeys.None;
 
+    /// <summary>Where an object with entries lies while a restore looks for its writer (docs/spec/archive.md, 9).</summary>
+    public static string AsideName(string name) => name.Replace("/log/", "/aside/", StringComparison.Ordinal);
+
+    public static string UsualName(string name) => name.Replace("/aside/", "/log/", StringComparison.Ordinal);
+
     /// <summary>An object in a message.</summary>
     public string PathOf(string name) => $"{store.Place.TrimEnd('/')}/{name}";
 
@@ -29,7 +34,22 @@ internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = nu
 
     /// <exception cref="Foundation.CorruptionException">It is not an object of an archive.</exception>
     /// <exception cref="UnreadableObjectException">The store does not give it, or it needs another key or a later program.</exception>
-    public ArchiveObject Open(ObjectName name, CancellationToken cancellation) => Open(name.ToString(), () => store.Read(name.ToString(), cancellation));
+    public ArchiveObject Open(ObjectName name, CancellationToken cancellation) => Open(name.ToString(), () => Read(name.ToString(), cancellation));
+
+    /// <summary>Gets the bytes of an object, also while it is set aside.</summary>
+    public Stream Read(string name, CancellationToken cancellation)
+    {
+        try
+        {
+            return store.Read(name, cancellation);
+        }
+        catch (FileNotFoundException) when (AsideName(name) != name)
+        {
+            if (store.List(AsideName(name), cancellation).Count == 0)
+                throw;
+            return store.Read(AsideName(name), cancellation);
+        }
+    }
 
     /// <summary>Opens an object whose bytes come from elsewhere.</summary>
     public ArchiveObject Open(string name, Func<Stream> fetch)

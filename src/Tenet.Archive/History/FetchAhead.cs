@@ -47,7 +47,7 @@ internal sealed class FetchAhead(ArchiveObjects archive, IReadOnlyList<ObjectNam
 
     private Stream Download(string name, CancellationToken ending)
     {
-        Stream? source = archive.Store.Read(name, ending);
+        Stream? source = archive.Read(name, ending);
         try
         {
             MemoryStream head = new();

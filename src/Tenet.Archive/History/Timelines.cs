@@ -54,12 +54,13 @@ internal sealed class Timelines
     {
         IReadOnlyList<string> names = archive.Store.List("", cancellation);
         ILookup<string, ObjectName> objects = names.Select(ObjectName.Parse).OfType<ObjectName>().ToLookup(static name => name.Cluster);
+        ObjectName[] aside = [.. names.Where(static name => ArchiveObjects.UsualName(name) != name).Select(ArchiveObjects.UsualName).Select(ObjectName.Parse).OfType<ObjectName>()];
         HashSet<string> restored = [.. names.Where(static name => name == TimelineOrigin.NameOf(ClusterOf(name))).Select(ClusterOf)];
         List<string> damage = [];
         Timeline[] all =
         [
             .. objects.Select(static each => each.Key).Union(restored)
-                .Select(cluster => new Timeline(new ArchiveCatalog(cluster, objects[cluster]), restored.Contains(cluster) ? ReadOrigin(archive, cluster, damage, cancellation) : null)),
+                .Select(cluster => new Timeline(CatalogOf(cluster, objects[cluster], aside), restored.Contains(cluster) ? ReadOrigin(archive, cluster, damage, cancellation) : null)),
         ];
         return new Timelines(all, archive.Store.Place, damage);
     }
@@ -133,6 +134,10 @@ internal sealed class Timelines
         bool lacksFirst = catalog.Bases.Count == 0 || catalog.Bases[0].Last.Revision > first;
         return target.Time < origin.RestoredAt || target.Revision < first || (target.Revision == origin.Fork.Revision && lacksFirst);
     }
+
+    /// <summary>An object that is set aside counts until a writer has gone past it. So what a killed restore leaves there never outlasts its neighbours.</summary>
+    private static ArchiveCatalog CatalogOf(string cluster, IEnumerable<ObjectName> objects, ObjectName[] aside) =>
+        new(cluster, objects.Concat(aside.Where(name => name.Cluster == cluster && !objects.Any(other => other.Kind == ObjectKind.Log && other.Last.Index >= name.Last.Index))));
 
     private static string ClusterOf(string name) => name.Split('/')[0];
 

@@ -20,6 +20,21 @@ internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRe
 {
     public override bool IsFromArchive => true;
 
+    /// <summary>The archive to read; null for the member's own.</summary>
+    public ArchiveObjects? Source { get; init; }
+
+    public bool IsLatest => Moment is "" or "latest";
+
+    /// <summary>Makes only the database of the archive's latest state, in the data directory.</summary>
+    /// <returns>Its path.</returns>
+    /// <exception cref="IOException">That state cannot be restored.</exception>
+    public string BuildLatest(MemberOptions options, MemberEnvironment environment)
+    {
+        string database = Path.Combine(Path.GetFullPath(options.DataDirectory), SnapshotRestore.SourceDatabase);
+        new MomentResolver(Open(options, environment with { Log = NoLog.Instance }), database, NoProgress.Instance).Build(ArchiveMoment.Target(""));
+        return database;
+    }
+
     public override async Task BuildAsync(MemberOptions options, MemberEnvironment environment)
     {
         DurableDirectory.Create(environment.Files, options.DataDirectory);
@@ -43,12 +58,16 @@ internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRe
     /// <summary>An archive has unrelated clusters after a restore from a snapshot. Then the lost one is meant.</summary>
     private string NamedIn(Timelines timelines) => timelines.Newest() is null && timelines.Find(HexId.Text(Replaces)) is { } lost ? lost.Cluster : "";
 
+    /// <summary>The reader is not disposed, because the member goes on with its store.</summary>
+    private ArchiveReader Open(MemberOptions options, MemberEnvironment environment)
+    {
+        ArchiveObjects objects = Source ?? MemberArchive.Open(options, environment) ?? throw new IOException("there is no archive to restore from: set --backup-url");
+        return new(objects, environment.Files, NamedIn(Timelines.Read(objects, environment.StartCancellation)), environment.Log, environment.StartCancellation);
+    }
+
     private TimelineOrigin Build(MemberOptions options, MemberEnvironment environment, string database)
     {
-        ArchiveObjects objects = MemberArchive.Open(options, environment) ?? throw new IOException("there is no archive to restore from: set --backup-url");
-
-        // The reader is not disposed, because the member goes on with its store.
-        ArchiveReader archive = new(objects, environment.Files, NamedIn(Timelines.Read(objects, environment.StartCancellation)), environment.Log, environment.StartCancellation);
+        ArchiveReader archive = Open(options, environment);
         ArchivedState built = new MomentResolver(archive, database, NoProgress.Instance).Build(ArchiveMoment.Target(Moment));
         ulong cluster = InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken).ClusterId;
         ulong bump = new RevisionBump(archive.Timelines, built).Enough;

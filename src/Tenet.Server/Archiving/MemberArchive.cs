@@ -57,9 +57,12 @@ internal sealed class MemberArchive
         _upkeep = new ArchiveUpkeep(_archive, _copies, proof, [resources.Remove, Past.Tidy]);
         Takeover = new TakeoverCheck(_archive);
         Watchdog = new ArchiveWatchdog(_archive, _writer);
+
+        // A backup without the machine's record would be restored without the CA.
+        bool HasRecord() => state.IsLeader && data.Members.Record.Current?.Revision >= environment.Machine?.Record?.Revision;
         Shells =
         [
-            new("tenet archive", Status.WriterSignal, [_writer]) { StopTimeout = TurnEndMax },
+            new("tenet archive", Status.WriterSignal, environment.Machine is null ? [_writer] : [new FirstWrite(_archive, HasRecord), _writer]) { StopTimeout = TurnEndMax },
             new("tenet archive upkeep", Status.UpkeepSignal, [_upkeep]) { StopTimeout = TurnEndMax },
         ];
     }

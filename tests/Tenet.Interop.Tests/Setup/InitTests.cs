@@ -60,19 +60,12 @@ public sealed class InitTests
         {
             await using Installed first = new("n1");
             await using Installed second = new("n2");
-            await KillAtAsync(first, file, "init");
-            string token = await first.ServeAsync("init");
-            await KillAtAsync(second, file, "join", token);
+            await first.KillAtAsync(file, "init", "--backup-url", first.Archive());
+            string token = await first.ServeAsync("init", "--backup-url", first.Archive());
+            await second.KillAtAsync(file, "join", token);
             await second.ServeAsync("join", token);
             Assert.Equal(2, (await second.ControlAsync("member", "list")).Split('\n').Length);
             Assert.Contains("true", await second.ControlAsync("auth", "status"));
         }
-    }
-
-    private static async Task KillAtAsync(Installed machine, string file, params string[] command)
-    {
-        await using RunningProgram killed = machine.Start(command);
-        Assert.True(SpinWait.SpinUntil(() => Path.Exists(machine[file]), Eventually.Limit), killed.Log);
-        await killed.KillAsync();
     }
 }

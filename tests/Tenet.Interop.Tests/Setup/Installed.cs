@@ -19,9 +19,12 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     /// <summary>Finds a program by its name.</summary>
     public Func<string, ServerBinary> Programs { get; set; } = Binaries.Built;
 
-    private Dictionary<string, string> Variables => new() { ["TENET_DIR"] = _scratch.Path };
+    public Dictionary<string, string> Variables => field ??= new(ObjectStore.Variables()) { ["TENET_DIR"] = _scratch.Path };
 
     public string[] Place => [.. name is null ? [] : new[] { "--name", name }, "--host", "127.0.0.1", "--port", $"{Port}"];
+
+    /// <summary>The URL of its directory <c>archive</c>, which this makes.</summary>
+    public string Archive() => $"file://{Directory.CreateDirectory(this["archive"])}";
 
     public static string TokenIn(string printed) => Token().Match(printed).Value;
 
@@ -36,6 +39,13 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 
     public RunningProgram Start(params string[] command) =>
         Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [command[0], .. Place, .. command[1..]]);
+
+    public async Task KillAtAsync(string file, params string[] command)
+    {
+        await using RunningProgram killed = Start(command);
+        Assert.True(SpinWait.SpinUntil(() => Path.Exists(this[file]), Eventually.Limit), killed.Log);
+        await killed.KillAsync();
+    }
 
     /// <returns>The token that it prints, if any.</returns>
     public async Task<string> ServeAsync(params string[] command)

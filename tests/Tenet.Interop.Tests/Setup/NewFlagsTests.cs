@@ -29,7 +29,7 @@ public sealed class NewFlagsTests
     {
         await using Installed machine = new("n1");
         await using Installed other = new("other");
-        await other.ServeAsync("init", "--backup-url", $"file://{Directory.CreateDirectory(other["archive"])}", "--backup-interval", "1s");
+        await other.ServeAsync("init", "--backup-url", other.Archive(), "--backup-interval", "1s");
         await machine.ServeAsync("init");
         await machine.ControlAsync("put", "a", "1");
         string written = File.ReadAllText(machine["tenet.yaml"]);
@@ -62,7 +62,7 @@ public sealed class NewFlagsTests
     {
         await using Installed first = new("n1");
         await using Installed second = new("n2");
-        await first.SetUpAsync("init", "--host", "127.0.0.2", "--backup-url", $"file://{Directory.CreateDirectory(first["archive"])}");
+        await first.SetUpAsync("init", "--host", "127.0.0.2", "--backup-url", first.Archive());
         string token = await first.ServeAsync("init");
         await second.SetUpAsync("join", token, "--host", "127.0.0.2");
         await second.RefusesAsync("give these flags to 'tenet join'", "init");
@@ -76,7 +76,7 @@ public sealed class NewFlagsTests
     public async Task A_backup_that_is_added_later_is_encrypted(bool byFlag)
     {
         await using Installed machine = new("n1");
-        string url = $"file://{Directory.CreateDirectory(machine["archive"])}";
+        string url = machine.Archive();
         await machine.ServeAsync("init", "--backup-interval", "1s");
         await machine.Member!.StopAsync();
         await File.AppendAllTextAsync(machine["tenet.yaml"], byFlag ? "" : $"backup-url: {url}\n");

@@ -1,0 +1,140 @@
+using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Shipped.Runtime;
+
+namespace Tenet.Interop.Tests.Setup;
+
+[Trait("Run", "Long")]
+public sealed class ReplacementTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_idle_cluster_that_cannot_be_reached_keeps_its_archive_until_it_is_lost(bool isReleased)
+    {
+        await using Installed production = new("prod");
+        await using Installed next = new("next");
+        production.Programs = isReleased ? await ReleasedAsync() : Binaries.Built;
+        string[] archive = ["--backup-url", production.Archive(), "--backup-key-file", production["pki/backup.keys"]];
+        await ServeHiddenAsync(production, archive[1]);
+        string[] restore = ["init", "--restore", "latest", .. archive];
+        for (int attempt = 0; attempt < 2; attempt++)
+            await next.RefusesAsync("To replace it, stop all its members first. For a drill", restore);
+        await production.ControlAsync("put", "a", "2");
+        await Eventually.TrueAsync("the archive is well", async _ => (await production.TryControlAsync("backup", "status")).ExitCode == 0);
+        await production.Member!.StopAsync();
+
+        // A command that is killed while it watches hides nothing from readers, and can be repeated.
+        string timeline = Assert.Single(Directory.GetDirectories(production["archive"]));
+        string last = Directory.GetFiles($"{timeline}/log").Max(StringComparer.Ordinal)!;
+        RunningProgram killed = next.Start(restore);
+        await Eventually.TrueAsync("the last object is set aside", () => !File.Exists(last));
+        await killed.KillAsync();
+        Assert.EndsWith("\n2\n", (await next.RunAsync("tenetutl", ["backup", "get", "a", .. archive])).Output);
+        await next.ServeAsync(restore);
+        Assert.Equal("2", await next.ControlAsync("--cacert", production["pki/ca.crt"], "get", "a", "--print-value-only"));
+        await next.Member!.StopAsync();
+
+        next.Programs = await ReleasedAsync();
+        ToolResult verified = await next.RunAsync("tenetutl", ["backup", "verify", .. archive]);
+        Assert.True(verified.ExitCode == 0 && File.Exists(last), $"{verified}");
+    }
+
+    [Fact]
+    public async Task Only_one_of_two_commands_gets_a_directory()
+    {
+        using Scratch archive = new();
+        await OnlyOneGetsAsync($"file://{archive.Path}");
+    }
+
+    [ObjectStoreFact]
+    public async Task Only_one_of_two_commands_gets_a_bucket()
+    {
+        await using ObjectStore store = new();
+        await store.StartAsync();
+        await OnlyOneGetsAsync(store.Url);
+    }
+
+    [Fact]
+    public async Task An_earlier_moment_has_the_newest_CA_and_a_snapshot_says_that_it_has_not()
+    {
+        await using Installed lost = new("lost");
+        await using Installed next = new("next");
+        await lost.ServeAsync("init", "--backup-url", lost.Archive(), "--backup-interval", "1s");
+        await lost.ControlAsync("put", "a", "1");
+        await lost.ControlAsync("snapshot", "save", lost["saved.db"]);
+        await lost.ControlAsync("put", "a", "2");
+        string retired = File.ReadAllText(lost["pki/ca.crt"]);
+        Assert.DoesNotContain("old CA", await lost.ControlAsync("ca", "rotate"));
+        await lost.Member!.StopAsync();
+
+        await next.ServeAsync("init", "--snapshot", lost["saved.db"], "--backup-key-file", lost["pki/backup.keys"]);
+        Assert.Contains("Repeat each later 'tenetctl user revoke'", next.Member!.Log);
+        Assert.Contains("no archive is configured", (await next.TryControlAsync("backup", "status")).Errors);
+        await next.Member.StopAsync();
+        Directory.Delete(next["data/member"], recursive: true);
+
+        await next.ServeAsync("init", "--restore", "2", "--backup-url", lost.Archive());
+        Assert.Equal("1", await next.ControlAsync("get", "a", "--print-value-only"));
+        Assert.DoesNotContain(retired, File.ReadAllText(next["pki/ca.crt"]));
+    }
+
+    [Fact]
+    public async Task The_plain_archive_of_a_released_cluster_goes_on_encrypted()
+    {
+        await using Installed machine = new("n1") { Programs = await ReleasedAsync() };
+        await using Installed next = new("next");
+        await machine.ServeAsync("init", "--backup-interval", "1s");
+        await File.AppendAllTextAsync(machine["tenet.yaml"], $"backup-url: {machine.Archive()}\n");
+        foreach (string key in (string[])["clear", "sealed"])
+        {
+            await machine.Member!.StopAsync();
+            await machine.ServeAsync("init");
+            await Eventually.TrueAsync("the archive is well", async _ => (await machine.TryControlAsync("backup", "status")).ExitCode == 0);
+            await machine.ControlAsync("put", key, key);
+            machine.Programs = Binaries.Built;
+        }
+
+        await machine.Member!.StopAsync();
+        Assert.Contains("is encrypted", (await next.RunAsync("tenetutl", "backup", "get", "sealed", "--backup-url", machine.Archive())).Errors);
+        await next.ServeAsync("init", "--restore", "latest", "--backup-url", machine.Archive(), "--backup-key-file", machine["pki/backup.keys"]);
+        Assert.Equal("clear\nsealed", await next.ControlAsync("get", "", "--prefix", "--print-value-only"));
+    }
+
+    private static async Task<Func<string, ServerBinary>> ReleasedAsync()
+    {
+        ServerBinary member = await Host.ReleasedMemberAsync("9f33e778");
+        return name => ServerBinary.Dotnet(name, member.Beside($"../{name}/{name}.dll"));
+    }
+
+    /// <summary>Nothing listens at its peer URL, as behind a firewall.</summary>
+    private static async Task ServeHiddenAsync(Installed machine, string url)
+    {
+        await machine.ServeAsync("init", "--backup-url", url, "--backup-interval", "1s", "--listen-peer-urls", $"https://127.0.0.1:{Ports.Next()}");
+        await machine.ControlAsync("put", "a", "1");
+        await Eventually.TrueAsync("all is archived", async _ => (await machine.TryControlAsync("backup", "now")).ExitCode == 0);
+    }
+
+    private static async Task OnlyOneGetsAsync(string url)
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed third = new("n3");
+        (Installed founder, Installed late) = await RaceAsync(first, second, "init", "--backup-url", url);
+        await ServeHiddenAsync(founder, url);
+        string[] restore = ["init", "--restore", "latest", "--backup-url", url, "--backup-key-file", founder["pki/backup.keys"]];
+        await third.RefusesAsync("still writes", restore);
+        await founder.Member!.KillAsync();
+
+        (Installed restored, late) = await RaceAsync(late, third, restore);
+        await late.ServeAsync("join", await restored.ServeAsync(restore));
+        Assert.Equal("1", await late.ControlAsync("get", "a", "--print-value-only"));
+        await late.ControlAsync("backup", "status");
+    }
+
+    private static async Task<(Installed Winner, Installed Loser)> RaceAsync(Installed one, Installed other, params string[] command)
+    {
+        ToolResult[] results = await Task.WhenAll(one.SetUpAsync(command), other.SetUpAsync(command));
+        Assert.Contains("another 'tenet init' has reserved the archive", Assert.Single(results, static result => result.ExitCode != 0).Errors);
+        return results[0].ExitCode == 0 ? (one, other) : (other, one);
+    }
+}
