@@ -1,0 +1,112 @@
+"""A cluster that a release without revocations has made gets today's programs, one machine at a time and under load."""
+import os
+import random
+import re
+
+from clients import Files
+from hosts import Machine, Network, say
+from lab import PROGRAMS
+from model import Cluster
+from operations import Operator, did
+
+OUTAGE_SECONDS_MAX = 20
+
+
+def released_cluster(logs):
+    network = Network(logs, ipv6=False)
+    network.programs = os.environ["LIFE_RELEASED"]
+    cluster = Cluster(network)
+    operator = Operator(cluster, random.Random(0), interruptions=0)
+    operator.found(voters=3, has_archive=True, has_audit_log=False, has_standby=False, pause=0.05)
+    cluster.check()
+    network.programs = PROGRAMS
+    return cluster, operator
+
+
+def upgrade(cluster, machine):
+    did("upgrade", machine)
+    cluster.application.longest_wait = 0
+    machine.end()
+    machine.programs = PROGRAMS
+    machine.start()
+    cluster.check()
+    say(f"  the longest time without a write was {cluster.application.longest_wait:.1f} s")
+    assert cluster.application.longest_wait < OUTAGE_SECONDS_MAX
+
+
+def restore(cluster, operator):
+    machine, old = Machine(cluster.network), cluster.members
+    did("restore after the upgrade", machine)
+    moment, source = operator.archived(machine)
+    operator.lose(old, "off")
+    cluster.application.may_lose_after(moment)
+    operator.set_up(machine, "init", *source)
+    cluster.begin(machine)
+    cluster.check()
+    say(f"{len(cluster.application.acknowledged)} acknowledged writes are there")
+
+
+def revoke_beside_older(cluster, user, upgraded, older):
+    """Returns the files, which the model then counts neither as valid nor as withdrawn."""
+    did("revoke beside older members", user)
+    ended = cluster.files_of(user)
+    with cluster.ending(ended, "revoked beside older members", upgraded):
+        _, output = upgraded[0].run("tenetctl", "user", "revoke", user)
+    named = [member for member in cluster.members if re.search(rf"\b{member}\b", output)]
+    assert named == older and "upgrade" in output.lower(), f"it does not say that {older} cannot enforce this: {output}"
+    cluster.withdrawn = [files for files in cluster.withdrawn if files not in ended]
+    return ended
+
+
+def old_files(logs):
+    cluster, operator = released_cluster(logs)
+    first, second, third = cluster.voters
+    for user in ("bert", "carl", "dora", "emil", "root"):
+        operator.issue(user)
+    of_third = Files.all_of(third)
+
+    upgrade(cluster, first)
+    revoked = revoke_beside_older(cluster, "anna", [first], [second, third])
+    # An older member rewrites the record, and must pass the revocation on.
+    operator.issue("fred", third)
+    upgrade(cluster, second)
+    assert all(files.are_refused(second) for files in revoked), f"{revoked} works at {second} after its upgrade"
+    cluster.withdrawn = revoked + revoke_beside_older(cluster, "bert", [first, second], [third])
+    upgrade(cluster, third)
+
+    for end, user in ((operator.revoke, "carl"), (operator.delete, "dora"), (operator.revoke, "fred"), (operator.issue, "anna")):
+        end(user)
+        cluster.check()
+    with cluster.ending(of_third, "from before the upgrade", [first, second]):
+        operator.remove(third)
+    cluster.check()
+    operator.revoke("root")
+    operator.join_again(third)
+    cluster.check()
+    restore(cluster, operator)
+
+
+def mixed_versions(logs):
+    cluster, operator = released_cluster(logs)
+    first, second, third = cluster.voters
+    upgrade(cluster, first)
+    for step in (lambda: operator.move(first), operator.join):
+        step()
+        cluster.check()
+
+    # Older programs keep their keys through a change of the CA. Those end with the first change after the upgrade.
+    of_older = Files.all_of(second) + Files.all_of(third)
+    of_others = cluster.valid + Files.all_of(first) + Files.all_of(cluster.voters[-1])
+    operator.rotate()
+    operator.retire(of_others + of_older, first)
+    cluster.withdrawn = of_others
+    cluster.check()
+    upgrade(cluster, second)
+    upgrade(cluster, third)
+    operator.new_ca()
+    cluster.withdrawn += of_older
+    cluster.check()
+    restore(cluster, operator)
+
+
+UPGRADES = {"upgrade-files": old_files, "upgrade-mixed": mixed_versions}
