@@ -15,6 +15,9 @@ internal static class MachineLayout
     public const string Mark = "mark";
     public const string TokenId = "token-id";
     public const string Superseded = "superseded";
+    public const string Removed = "removed";
+    public const string Clone = "clone";
+    public const string Peers = "peers";
     public const string Ca = "ca.crt";
     public const string MemberKey = "member.key";
     public const string PeerCertificate = "peer.crt";
@@ -22,8 +25,11 @@ internal static class MachineLayout
     public const string RootKey = "root.key";
     public const string RootCertificate = "root.crt";
 
-    /// <summary>The client URLs of all members, one on each line. This machine's come first.</summary>
+    /// <summary>The client URLs of this machine, and then those of the voters, one on each line.</summary>
     public const string Endpoints = "endpoints";
+
+    /// <summary>The client URLs of the standbys, one on each line.</summary>
+    public const string Standbys = "standbys";
 
     public static string Directory => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given ? given : SystemDirectory;
 }

@@ -43,8 +43,7 @@ public sealed class Member : IAsyncDisposable
         Kv = new KvService(local, data, requests, tasks.Compaction);
         Watch = new WatchService(local, engine.State, engine.Environment.Completions, data.Watches, requests, audit);
         Lease = new LeaseService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data.Lessor, requests);
-        Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, engine.Environment.Questions, data, requests);
-        Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests);
+        Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, engine.Environment.Questions, data, requests, engine.Environment.Audit);
         Maintenance = new MaintenanceService(local, engine.State, engine.Healing, data, requests, tasks.Defragmentation, audit);
         Lock = new LockService(BeginRecipe);
         Election = new ElectionService(BeginRecipe);
@@ -70,7 +69,10 @@ public sealed class Member : IAsyncDisposable
         Changes = new ChangesService(local, data, requests, archive);
         RecordChanges records = new(local, engine.Environment, engine.Healing, data.Members, requests);
         Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
-        Pki = new PkiService(local.Clock, data.Auth, records, Machines);
+        Addresses = new MemberAddresses(local, engine.State, engine.Environment.Peers, data.Members, (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
+        Revoker = new CertificateRevoker(local, engine.Environment, data, requests, records, Machines);
+        Pki = new PkiService(local.Clock, data.Auth, records, Machines, Revoker);
+        Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests, Revoker);
         Quotas = new QuotaService(local, data.Store, requests, records);
         Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads, () => tasks.LeaderWatch.IsLeaderless);
         Findings = new MemberFindings(local, FindingRules.Of(engine));
@@ -174,6 +176,8 @@ public sealed class Member : IAsyncDisposable
 
     internal PkiService Pki { get; }
 
+    internal CertificateRevoker Revoker { get; }
+
     internal QuotaService Quotas { get; }
 
     internal MemberFindings Findings { get; }
@@ -181,6 +185,8 @@ public sealed class Member : IAsyncDisposable
     internal StatusService Reports { get; }
 
     internal MachineRoll Machines { get; }
+
+    internal MemberAddresses Addresses { get; }
 
     /// <summary>Null if the member has no plan.</summary>
     internal PlanKeeper? Planner { get; }

@@ -8,34 +8,37 @@ using Tenet.Foundation.Logging;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server;
+using Tenet.Server.Audit;
 using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
 
 /// <summary>The member's side of <see cref="JoinProtocol"/>. Without a valid token or a machine's key, a caller gets nothing secret.</summary>
-internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string> settings, Func<Member?> running, ILog log)
+internal sealed class JoinServer(Machine machine, IDictionary<string, string> settings, ILog log)
 {
+    private readonly Recognition _recognition = new(machine, TimeProvider.System, log);
+
+    private AuditLog? Audit => machine.Options.AuditLog;
+
     public async Task ServeAsync(Stream connection, string caller, CancellationToken cancellation)
     {
-        ClusterRecord record = files.Record ?? throw new IOException("this machine has no copy of the cluster's record");
+        ClusterRecord record = machine.Files.Record ?? throw new IOException("this machine has no copy of the cluster's record");
         await using SslStream stream = new(connection, leaveInnerStreamOpen: true);
         await stream.AuthenticateAsServerAsync(Options(), cancellation);
-        await JoinProtocol.WriteAsync(stream, new JoinGreeting { Ca = record.Ca.Certificate, HasData = running() is not null }, cancellation);
+        JoinGreeting greeting = new()
+        {
+            Ca = record.Ca.Certificate,
+            HasData = machine.Running is not null,
+            Process = machine.Process,
+            CrossCertificates = { record.Ca.CrossCertificates() },
+        };
+        await JoinProtocol.WriteAsync(stream, greeting, cancellation);
         JoinRequest request = await JoinProtocol.ReadAsync(stream, JoinRequest.Parser, JoinProtocol.ShortBytesMax, cancellation);
-        JoinResponse response = request.TokenId.Length > 0 ? await AdmitAsync(request, caller, cancellation) : Recognize(stream.RemoteCertificate, record);
+        ShownMachine? shown = stream.RemoteCertificate is X509Certificate2 leaf ? new([leaf.RawData], request.CrossCertificates) : null;
+        JoinResponse response = request.TokenId.Length > 0
+            ? await AdmitAsync(request, AuditedAction.Join(request, caller), cancellation)
+            : await _recognition.AnswerAsync(request, shown, caller, record, cancellation);
         await JoinProtocol.WriteAsync(stream, response, cancellation);
-    }
-
-    /// <summary>It needs no quorum, because the caller may be the member that the quorum waits for.</summary>
-    private JoinResponse Recognize(X509Certificate? shown, ClusterRecord record)
-    {
-        string? key = shown is X509Certificate2 certificate ? ClusterCa.PinOf(certificate.PublicKey) : null;
-
-        // The record follows a removal a moment later. A member that still applies its log may not know all members.
-        MachineRoll? roll = running() is { Ready.IsCompleted: true } member ? member.Machines : null;
-        bool isKnown = record.Machines.Any(machine => machine.Key == key && roll?.Counts(machine) != false);
-        return new JoinResponse { Record = isKnown ? record : new ClusterRecord { Revision = record.Revision } };
     }
 
     private bool WouldForceAgain()
@@ -43,7 +46,7 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
         FlagValues values = new() { AreFromFile = true };
         try
         {
-            ConfigurationFile.Read(files[Path.Combine("..", MachineLayout.Configuration)], values);
+            ConfigurationFile.Read(machine.Files[Path.Combine("..", MachineLayout.Configuration)], values);
             return values.Switch("force-new-cluster");
         }
         catch (FlagsRefusedException)
@@ -55,7 +58,7 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
 
     private SslServerAuthenticationOptions Options() => new()
     {
-        ServerCertificateContext = JoinProtocol.PairOf(files),
+        ServerCertificateContext = JoinProtocol.PairOf(machine.Files),
         ApplicationProtocols = [new(JoinProtocol.Name)],
         ClientCertificateRequired = true,
         CertificateChainPolicy = CertificateVerifier.HandshakePolicy(),
@@ -65,24 +68,31 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
 #pragma warning restore CA5359
     };
 
-    private async Task<JoinResponse> AdmitAsync(JoinRequest request, string caller, CancellationToken cancellation)
+    private async Task<JoinResponse> AdmitAsync(JoinRequest request, AuditedAction join, CancellationToken cancellation)
     {
-        if (running() is not { Ready.IsCompleted: true, Status.Leader: not 0 } member)
-            return new JoinResponse { Refusal = "this member is starting, or the cluster has no quorum", IsTransient = true };
+        if (machine.Connected is not { } member)
+            return Refuse(join, AuditLog.Failed, "this member is starting, or the cluster has no quorum", isTransient: true);
         if (WouldForceAgain())
-            return new JoinResponse { Refusal = "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out" };
+            return Refuse(join, AuditLog.Failed, "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out", isTransient: false);
         try
         {
-            ClusterRecord record = await member.Machines.AdmitAsync(request, cancellation);
-            ByteString keys = ByteString.CopyFrom(await File.ReadAllBytesAsync(files[MachineLayout.ArchiveKeys], cancellation));
+            ClusterRecord record = await member.Machines.AdmitAsync(request, () => Audit?.RecordBeforeAsync(join) ?? Task.CompletedTask, cancellation);
+            Audit?.Record(join with { Name = record.Machines.First(admitted => admitted.PeerUrl == request.Machine.PeerUrl).Name });
+            ByteString keys = ByteString.CopyFrom(await File.ReadAllBytesAsync(machine.Files[MachineLayout.ArchiveKeys], cancellation));
             return new JoinResponse { Record = record, ArchiveKeys = keys, ClusterId = member.Status.ClusterId, Settings = { settings } };
         }
         catch (RefusalException refusal)
         {
-            log.Warn("refused a machine that wants to join", new("remote-addr", caller), new LogField("error", refusal.Message));
-            member.Engine.Environment.Audit?.Deny(JoinProtocol.Name, caller, null, refusal.Message);
+            log.Warn("refused a machine that wants to join", new("remote-addr", join.Address), new LogField("error", refusal.Message));
             bool isFinal = refusal.Error.Code is StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.InvalidArgument or StatusCode.AlreadyExists;
-            return new JoinResponse { Refusal = refusal.Message, IsTransient = !isFinal };
+            string failed = AuditLog.ChangesNothing(refusal.Error) ? AuditLog.Failed : AuditLog.Unknown;
+            return Refuse(join, isFinal ? AuditLog.Denied : failed, refusal.Message, isTransient: !isFinal);
         }
+    }
+
+    private JoinResponse Refuse(AuditedAction join, string outcome, string reason, bool isTransient)
+    {
+        Audit?.Record(join, outcome, reason);
+        return new JoinResponse { Refusal = reason, IsTransient = isTransient };
     }
 }

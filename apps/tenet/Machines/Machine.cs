@@ -1,5 +1,7 @@
 using Tenet.CommandLine;
+using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Randomness;
 using Tenet.Hosting;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Tenetpb;
@@ -14,19 +16,24 @@ internal sealed class Machine : IMachine
 {
     private readonly MemberOptions _member;
     private readonly Dictionary<string, string> _shared;
+    private readonly Lock _storing = new();
+    private readonly Lock _revoking = new();
     private volatile Member? _attached;
+    private RevokedCertificates? _revoked;
+    private bool _isClosed;
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
     {
-        _member = options.Member;
         _shared = SharedSettings.Of(flags);
         Files = new PkiDirectory(flags.Text("pki-dir"));
+        _member = options.Member with { ArchiveKeyFile = options.Member.ArchiveKeyFile ?? Files[MachineLayout.ArchiveKeys] };
         string[] extraNames = flags.Text("pki-extra-names").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (extraNames.FirstOrDefault(static name => Uri.CheckHostName(name is ['*', '.', .. var domain] ? domain : name) == UriHostNameType.Unknown) is { } wrong)
             throw new FlagsRefusedException($"--pki-extra-names: \"{wrong}\" is no DNS name and no IP address");
         Certificates = new MachineCertificates(Files, _member, extraNames);
-        Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(Files, _shared, () => Running, log).ServeAsync);
-        Options = options with { Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
+        Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(this, _shared, log).ServeAsync);
+        Options = options with { Member = _member, Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
+        Witness = new Witness(this, TimeProvider.System);
     }
 
     /// <summary>The options of its member.</summary>
@@ -38,24 +45,76 @@ internal sealed class Machine : IMachine
 
     public SideProtocol Joining { get; }
 
+    public Witness Witness { get; }
+
+    public News News { get; } = new(TimeProvider.System);
+
+    /// <summary>Tells this process from that of a clone. It is never 0.</summary>
+    public ulong Process { get; } = BitConverter.ToUInt64(SecureRandom.Bytes(sizeof(ulong))) | 1;
+
+    public string PeerUrl => _member.AdvertisePeerUrls[0];
+
     public IMachineSecrets Secrets => Files;
+
+    public Func<IRevokedCertificates?> Revoked => NewestRevocations;
 
     /// <summary>Null while the member starts, or waits for its data.</summary>
     public Member? Running => _attached is { Failure.IsCompleted: false } member ? member : null;
 
+    /// <summary>Null also while it has no leader.</summary>
+    public Member? Connected => Running is { Ready.IsCompleted: true } member && member.Addresses.HasLeader ? member : null;
+
     public bool WasRemoved => _attached?.Failure is { IsCompletedSuccessfully: true, Result: MemberRemovedException.Line };
 
-    public void Attach(Member member) => _attached = member;
+    public void Attach(Member member)
+    {
+        member.Findings.Add(News);
+        _attached = member;
+    }
+
+    /// <summary>Stores a record, unless the copy is newer. Any thread.</summary>
+    /// <returns>The copy.</returns>
+    public ClusterRecord Keep(ClusterRecord record)
+    {
+        lock (_storing)
+        {
+            if (!_isClosed)
+                Files.Store(RecordChanges.Newer(record, Files.Record)!);
+            return Files.Record ?? record;
+        }
+    }
+
+    /// <summary>Stores the verdict that ends the member. It names the copy's revision, so the copy must not change afterwards.</summary>
+    public void Close(Verdict verdict)
+    {
+        lock (_storing)
+        {
+            _isClosed = true;
+            StoredVerdict.Write(Files, verdict);
+        }
+    }
 
     /// <summary>Who this machine is.</summary>
     public RecordedMachine Identity() =>
-        new() { Name = _member.Name, Standby = _member.IsStandby, PeerUrl = _member.AdvertisePeerUrls[0], Key = ClusterCa.PinOf(Files.PublicKeyOf(MachineLayout.MemberKey)) };
+        new() { Name = _member.Name, Standby = _member.IsStandby, PeerUrl = _member.AdvertisePeerUrls[0], Key = Files.PinOf(MachineLayout.MemberKey), Revokes = true };
 
     /// <summary>Its entry in the cluster's record, with certificates of this CA.</summary>
     public RecordedMachine Entry(RecordedCa ca) =>
-        new(Identity()) { Ca = ca.Pin, ArchiveKeyIds = { Files.Keys.Ids }, Settings = { _shared }, ClientUrls = { _member.AdvertiseClientUrls } };
+        new(Identity()) { Ca = ca.Pin, RootKey = Files.PinOf(MachineLayout.RootKey), ArchiveKeyIds = { Files.Keys.Ids }, Settings = { _shared }, ClientUrls = { _member.AdvertiseClientUrls } };
 
     /// <summary>The peer URLs of the record's other machines.</summary>
     public IEnumerable<Uri> OthersIn(ClusterRecord record) =>
         record.Machines.Select(static machine => machine.PeerUrl).Except(_member.AdvertisePeerUrls).Select(static url => new Uri(url));
+
+    /// <summary>They never go back, also while the member restarts to heal.</summary>
+    private RevokedCertificates? NewestRevocations()
+    {
+        ClusterRecord? newest = RecordChanges.Newer(_attached?.Machines.Applied, Files.Record);
+        lock (_revoking)
+        {
+            if (newest is { Ca: not null } && newest.Revision > (_revoked?.Record.Revision ?? 0))
+                _revoked = new RevokedCertificates(newest, _revoked);
+            return _revoked;
+        }
+    }
 }

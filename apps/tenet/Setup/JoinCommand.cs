@@ -31,7 +31,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
                 The token comes from tenet init or tenetctl token create. It is sent only to a member with the CA that it names. The machine gets
                 its certificates, the key of the archive and the cluster's settings. It joins as a learner, and votes when it has caught up.
                 With --standby it stays a learner, for tenet take-over.
-                The command can be repeated, and never overwrites data.
+                The command can be repeated, and never overwrites data. It applies new flags, and restarts the service for them.
 
                 {SetupFlags.MoreFlags}
                 """,
@@ -44,11 +44,13 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     {
         JoinToken token = ReadToken(invocation);
         using Installation installation = new(_setup);
-        installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null));
+        installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null), getsData: true);
         if (!installation.HasLog)
-            await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation));
+            await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation), invocation.Cancellation);
         else if (!installation.IsConfigured || !await BelongsAsync(installation.Machine.Files, token, invocation.Cancellation))
             throw new IOException($"this machine has data, and the token's cluster does not confirm it as a member. If that cluster is down, try again later. Otherwise stop this member, and move {installation.Member.MemberDirectory} away");
+        else
+            await installation.UpdateAsync(token.Addresses, invocation.Cancellation);
         return await new FirstStart(installation, _setup, invocation, runMember).RunAsync("");
     }
 
@@ -56,12 +58,16 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     /// A container repeats its command for years, also while the others are down. For any other token, an equal CA proves nothing: a restored or forced
     /// cluster has it too, and this data would bring the old one back.
     /// </summary>
-    private static async Task<bool> BelongsAsync(PkiDirectory files, JoinToken token, CancellationToken cancellation) => files.Record switch
+    private static async Task<bool> BelongsAsync(PkiDirectory files, JoinToken token, CancellationToken cancellation)
     {
-        { Ca.Key: null } => false,
-        _ when files.Text(MachineLayout.TokenId) == token.Id => true,
-        var own => own is not null && await new OtherMachines(files, TimeProvider.System) { Timeout = AskingTimeout }.AskAsync(token.Addresses, own, cancellation) is { Ca: not null },
-    };
+        if (files.Text(MachineLayout.TokenId) == token.Id && StoredVerdict.Read(files).Standing != Standing.Removed)
+            return true;
+        if (files.Record is not { } own)
+            return false;
+        OtherMachines others = new(files, own, TimeProvider.System) { Timeout = AskingTimeout };
+        Answer?[] answers = await Task.WhenAll(token.Addresses.Select(address => others.AskAsync(address.ToString(), static () => new JoinRequest(), cancellation)));
+        return answers.Where(static answer => answer is { IsCurrent: true }).MaxBy(static answer => answer!.Revision) is { KnowsCaller: true };
+    }
 
     private JoinToken ReadToken(Invocation invocation)
     {
@@ -83,6 +89,11 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     private async Task JoinAsync(Installation installation, JoinToken token, CancellationToken cancellation)
     {
         JoinRequest request = new() { TokenId = token.Id, TokenSecret = token.Secret, Machine = installation.Machine.Identity() };
+
+        // A key that has had a certificate may have leaked. It stays until the cluster has admitted the next one.
+        bool changesKeys = installation.Machine.Files.Read(MachineLayout.PeerCertificate) is not null || installation.Machine.Files.Record is not null;
+        if (changesKeys)
+            (request.FormerKey, request.Machine.Key) = (request.Machine.Key, installation.Machine.Certificates.StageKey(record: null));
         if (!installation.IsConfigured && !_setup.Given().ContainsKey("name"))
             request.OtherName = $"{request.Machine.Name}-{request.Machine.Key[..NameDigits]}";
         JoinResponse admitted = await AskAnyAsync(token, request, cancellation);
@@ -99,6 +110,8 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         files.Store(new FoundingMark(admitted.ClusterId, ""));
         files.Store(admitted.Record);
         files.Write(MachineLayout.TokenId, token.Id);
+        if (changesKeys)
+            installation.Machine.Certificates.ChangeKeys(admitted.Record, DateTimeOffset.UtcNow);
         installation.Machine.Certificates.Renew(admitted.Record, DateTimeOffset.UtcNow);
     }
 

@@ -8,11 +8,16 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 {
     private readonly Scratch _scratch = new();
 
-    public int Port { get; } = ThreePorts();
+    public int Port { get; set; } = ThreePorts();
+
+    public string Url => $"https://127.0.0.1:{Port}";
 
     public RunningProgram? Member { get; private set; }
 
     public string this[string path] => _scratch[path];
+
+    /// <summary>Finds a program by its name.</summary>
+    public Func<string, ServerBinary> Programs { get; set; } = Binaries.Built;
 
     private Dictionary<string, string> Variables => new() { ["TENET_DIR"] = _scratch.Path };
 
@@ -30,7 +35,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     }
 
     public RunningProgram Start(params string[] command) =>
-        Member = RunningProgram.Start(Binaries.Built("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [.. command, .. Place]);
+        Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [command[0], .. Place, .. command[1..]]);
 
     /// <returns>The token that it prints, if any.</returns>
     public async Task<string> ServeAsync(params string[] command)
@@ -41,6 +46,12 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         Assert.False(member.HasExited, member.Log);
         return TokenIn(member.Log);
     }
+
+    /// <summary>Waits until a file of its directory pki has the other machine's client URL.</summary>
+    public Task ListsAsync(string file, Installed other) =>
+        Eventually.TrueAsync($"{file} has {other.Url}", () => File.Exists(this[$"pki/{file}"]) && File.ReadAllLines(this[$"pki/{file}"]).Contains(other.Url));
+
+    public RunningProgram StartControl(params string[] command) => RunningProgram.Start(Binaries.Built("tenetctl") with { Variables = Variables }, command);
 
     public Task<ToolResult> TryControlAsync(params string[] command) => RunAsync("tenetctl", command);
 
@@ -57,7 +68,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         _scratch.Dispose();
     }
 
-    private static int ThreePorts()
+    public static int ThreePorts()
     {
         while (true)
         {
@@ -67,7 +78,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         }
     }
 
-    public Task<ToolResult> RunAsync(string program, params string[] arguments) => Tool.RunAsync(Binaries.Built(program).FileName, [.. Binaries.Built(program).Prefix, .. arguments], null, Variables);
+    public Task<ToolResult> RunAsync(string program, params string[] arguments) => Tool.RunAsync(Programs(program).FileName, [.. Programs(program).Prefix, .. arguments], null, Variables);
 
     [GeneratedRegex(@"tenet1\.\S+")]
     private static partial Regex Token();
