@@ -33,12 +33,15 @@ class Files:
 
     @staticmethod
     def root_of(machine):
-        return Files(machine, machine.pki / "root.crt", machine.pki / "root.key")
+        return eventually("the key fits the certificate", lambda: Files(machine, machine.pki / "root.crt", machine.pki / "root.key"))
 
     @staticmethod
-    def all_of(machine):
-        return eventually(f"the keys of {machine} fit its certificates",
-                          lambda: [Files.root_of(machine), Files(machine, machine.pki / "peer.crt", machine.pki / "member.key", PEER_PORT)])
+    def peer_of(machine):
+        return eventually("the key fits the certificate", lambda: Files(machine, machine.pki / "peer.crt", machine.pki / "member.key", PEER_PORT))
+
+    @staticmethod
+    def all_of(*machines):
+        return [read(machine) for machine in machines for read in (Files.root_of, Files.peer_of)]
 
     def trust_anybody(self):
         """Only the member can then be the one that refuses."""

@@ -106,8 +106,9 @@ class Machine:
         shutil.rmtree(self.disk)
 
     def copy_disk_of(self, other):
-        other.process.send_signal(signal.SIGSTOP)
-        os.waitpid(other.process.pid, os.WUNTRACED)
+        if other.runs:
+            other.process.send_signal(signal.SIGSTOP)
+            os.waitpid(other.process.pid, os.WUNTRACED)
         sh(f"cp -a {other.disk}/. {self.disk}")
         other.process.send_signal(signal.SIGCONT)
 

@@ -142,7 +142,7 @@ class Cluster:
                 assert files.are_refused(member), f"{files} works at {member}"
         # Certificates are public, so a withdrawn key would work with the new one.
         old_keys = {files.key: files for files in self.withdrawn}
-        for files in self.valid + [files for member in self.members for files in Files.all_of(member)]:
+        for files in self.valid + Files.all_of(*self.members):
             assert files.key not in old_keys, f"{files} has the key of {old_keys[files.key]}"
 
     def _check_archive(self):

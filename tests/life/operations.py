@@ -101,7 +101,7 @@ class Operator:
         first = Machine(self.network)
         did("init", first)
         flags = [self.cluster.new_archive()] if has_archive else []
-        self.set_up(first, "init", "--backup-interval=2s", *flags, *[f"--audit-log={DISK}/{AUDIT_LOG}"] * has_audit_log)
+        self.set_up(first, "init", "--backup-interval=1s", *flags, *[f"--audit-log={DISK}/{AUDIT_LOG}"] * has_audit_log)
         self.cluster.keys, self.cluster.has_audit_log = (first.pki / "backup.keys").read_text(), has_audit_log
         self.cluster.begin(first)
         self.issue(Application.USER)
@@ -168,7 +168,7 @@ class Operator:
         self.cluster.former.remove(machine)
         has_no_place = machine.is_set_as_standby and (self.cluster.standby or len(self.cluster.voters) < 2)
         if has_no_place or self.chance(0.3):
-            machine.succeed("tenet", "reset")
+            machine.succeed("tenet", "reset", "--yes")
             machine.is_set_as_standby = False
             self.admit(machine, "way back, by reset")
         else:
@@ -186,6 +186,21 @@ class Operator:
         machine.renumber()
         did("move", f"{machine} to {machine.ip}")
         self.set_up(machine, *self.repeated_command(machine), f"--host={machine.ip}")
+
+    @operation(1)
+    def migrate(self):
+        """The machine moves as a copy of its disk, and somebody boots the old one again."""
+        machine, old = self.dice.choice(self.cluster.members), Machine(self.network)
+        number = machine.number
+        self.cluster.crash(machine)
+        old.copy_disk_of(machine)
+        self.move(machine)
+        self.cluster.check()
+        did("boot the old disk of a moved machine", f"{machine} as {old}")
+        old.renumber(number)
+        old.start()
+        old.await_exit(1, "clone")
+        old.scrap()
 
     @operation(2, lambda cluster: len(cluster.members) > 1)
     def renumber(self):
@@ -207,7 +222,7 @@ class Operator:
         clone.copy_disk_of(original)
         for command in (["init", f"--host={clone.ip}"] * claims_move, []):
             clone.start(*command)
-            clone.await_exit(1)
+            clone.await_exit(1, "clone")
         machine = self.voter()
         self.cluster.expect("status names the clone's address", lambda: re.search(rf"{re.escape(clone.ip)}\b", machine.run("tenetctl", "status")[1]))
         clone.scrap()
@@ -252,7 +267,8 @@ class Operator:
     def revoke(self, user=None):
         user = user or self.holder("anna", "bert", "root")
         did("revoke root" if user == "root" else "revoke", user)
-        with self.cluster.ending(self.cluster.files_of(user), "revoked"):
+        of_machines = [Files.root_of(member) for member in self.cluster.members if user == "root"]
+        with self.cluster.ending(self.cluster.files_of(user) + of_machines, "revoked"):
             self.ctl(self.voter(), "user", "revoke", user)
         if self.chance():
             self.issue(user)
@@ -268,7 +284,7 @@ class Operator:
     @operation(3)
     def new_ca(self):
         cluster = self.cluster
-        old_files = cluster.valid + [files for member in cluster.members for files in Files.all_of(member)]
+        old_files = cluster.valid + Files.all_of(*cluster.members)
         self.rotate()
         self.retire(old_files)
 
@@ -347,6 +363,7 @@ class Operator:
         voters = self.cluster.voters
         with self.application.paused:
             self.cluster.voters, self.cluster.standby = [], None
+        self.cluster.withdraw(Files.all_of(*machines), "replaced")
         if how == "off":
             self.cluster.crash(*machines)
         for group in [[machine] for machine in machines] if how == "scattered" else [machines]:
@@ -397,6 +414,7 @@ class Operator:
             machine.end()
             self.move_data_away(machine)
         self.application.may_lose_after(moment)
+        cluster.withdraw(Files.all_of(*others), "before a new join")
         self.set_up(first, "init", f"--restore={point}")
         cluster.begin(first)
         for machine in others:

@@ -94,17 +94,17 @@ def mixed_versions(logs):
         step()
         cluster.check()
 
-    # Older programs keep their keys through a change of the CA. Those end with the first change after the upgrade.
-    of_older = Files.all_of(second) + Files.all_of(third)
-    of_others = cluster.valid + Files.all_of(first) + Files.all_of(cluster.voters[-1])
+    of_users, of_machines = cluster.valid.copy(), Files.all_of(*cluster.members)
     operator.rotate()
-    operator.retire(of_others + of_older, first)
-    cluster.withdrawn = of_others
+    operator.retire(of_users + of_machines, first)
+    # Machines keep their keys until the last one is upgraded.
+    cluster.withdrawn = of_users
     cluster.check()
     upgrade(cluster, second)
     upgrade(cluster, third)
-    operator.new_ca()
-    cluster.withdrawn += of_older
+    old_keys = {files.key for files in of_machines}
+    cluster.expect("all machines have new keys", lambda: old_keys.isdisjoint(files.key for files in Files.all_of(*cluster.members)))
+    cluster.withdrawn += of_machines
     cluster.check()
     restore(cluster, operator)
 
