@@ -81,7 +81,7 @@ long overload        300s  project=Interop needs='native etcd' tests=.Limits. re
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall' reads=tests/gray alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
-long setup           300s  project=Interop needs='native etcd' tests=.Setup. reads='docs/operations/credentials.md eng/get-released.sh'
+long setup           300s  project=Interop needs='native etcd s3 faketime' tests=.Setup. reads='docs/operations/credentials.md eng/get-released.sh'
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
 long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh
 long life            300s  command='tests/life/run.sh 1-6' needs=native reads='tests/life tests/gray/lab.py' alone=yes
@@ -152,7 +152,7 @@ gate shipped-files    30s  project=Interop needs="$images" tests=.Shipped.
 long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads="$packages" alone=yes
 long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .MonitoringTests.' \
   reads="$release docs/migration.md docs/operations/README.md"
-long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md" alone=yes
+long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md docs/operations/backup.md" alone=yes
 long ipv6-machines   160s  project=Interop needs="$images dns" tests=.Ipv6MachineTests. reads="$release README.md docs/operations/production.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.

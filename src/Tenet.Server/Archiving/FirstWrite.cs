@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 

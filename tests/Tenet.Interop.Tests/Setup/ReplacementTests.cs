@@ -27,7 +27,7 @@ public sealed class ReplacementTests
         string timeline = Assert.Single(Directory.GetDirectories(production["archive"]));
         string last = Directory.GetFiles($"{timeline}/log").Max(StringComparer.Ordinal)!;
         RunningProgram killed = next.Start(restore);
-        await Eventually.TrueAsync("the last object is set aside", () => !File.Exists(last));
+        await Eventually.TrueAsync("the last object is set aside", () => !File.Exists(last) && File.Exists($"{timeline}/aside/{Path.GetFileName(last)}"));
         await killed.KillAsync();
         Assert.EndsWith("\n2\n", (await next.RunAsync("tenetutl", ["backup", "get", "a", .. archive])).Output);
         await next.ServeAsync(restore);
@@ -44,6 +44,19 @@ public sealed class ReplacementTests
     {
         using Scratch archive = new();
         await OnlyOneGetsAsync($"file://{archive.Path}");
+    }
+
+    /// <summary>Later releases must find this name.</summary>
+    [Fact]
+    public async Task A_reservation_holds_until_a_person_deletes_it()
+    {
+        await using Installed machine = new("n1");
+        string url = machine.Archive();
+        string stored = machine["archive/reserved.e3b0c44298fc1c14.912beb12aacfbd7f"];
+        await File.WriteAllTextAsync(stored, "");
+        await machine.RefusesAsync($"delete {stored}", "init", "--backup-url", url);
+        File.Delete(stored);
+        await machine.ServeAsync("init", "--backup-url", url);
     }
 
     [ObjectStoreFact]

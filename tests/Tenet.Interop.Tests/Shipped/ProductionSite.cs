@@ -32,7 +32,7 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
     public async Task BootAsync(params string[] names)
     {
         Directory.CreateDirectory(_scratch["shared"]);
-        Directory.CreateDirectory(_scratch["backup/tenet"]);
+        Directory.CreateDirectory(_scratch["backup"]);
         Pass(days: 0);
         foreach (string name in names)
         {

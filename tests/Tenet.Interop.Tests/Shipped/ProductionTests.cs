@@ -99,6 +99,40 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
         await TakeOverAsync(site, machines);
     }
 
+    [ShippedFact]
+    public async Task Settings_are_added_later_and_a_drill_leaves_nothing_behind()
+    {
+        const string Process = "systemctl show --value --property=InvocationID tenet";
+        await using Network network = await Network.CreateAsync();
+        await using ProductionSite site = new(images, network);
+        await site.BootAsync("n1", "drill");
+        await site.TypeAsync("n1", $"tenet init\n{Step("Users")}cp /etc/tenet/pki/backup.keys .");
+        Assert.Contains("mount its file system", (await site.TryAsync("n1", "mkdir /mnt/unmounted; tenet init --backup-url file:///mnt/unmounted/tenet")).Errors);
+        Assert.Contains("ProtectHome", (await site.TryAsync("n1", "tenet init --audit-log /root/logs/audit")).Errors);
+        Assert.Contains("could not write there", (await site.TryAsync("n1", "tenet init --audit-log /var/log/audit.log")).Errors);
+        Assert.Contains("Restarting", await site.TypeAsync("n1", Step("Install")));
+        await site.TypeAsync("n1", $"umask 077\n{Step("Change a setting")}tenetctl put /audited 1");
+        await site.EventuallyAsync("n1", "grep /audited /var/log/tenet/audit.log; tenetctl backup status");
+        await site.TypeAsync("n1", $"before=$({Process})\n{Step("Change a setting")}test $before = $({Process})");
+
+        // A command that has ended between its write and the restart.
+        await site.TypeAsync("n1", "tenet init --log-outputs /srv/logs/tenet/log --no-start; tenet init --log-outputs /srv/logs/tenet/log; test -s /srv/logs/tenet/log");
+        await site.TypeAsync("n1", "systemctl stop tenet; mkdir /srv/data; mv /var/lib/tenet/member /srv/data; tenet init --data-dir /srv/data");
+
+        string Drill(int number) => ShippedFiles.Blocks("docs/operations/backup.md", "Drills and copies", "sh")[number];
+        await site.TypeAsync("drill", "mount -o remount,bind,ro /mnt/backup");
+        for (int round = 0; round < 2; round++)
+        {
+            Assert.EndsWith("hello", await site.TypeAsync("drill", Drill(0)));
+            Assert.Contains("the member runs", (await site.TryAsync("drill", Step("Wipe a machine"))).Errors);
+            await site.TypeAsync("drill", Drill(1));
+            Assert.Equal("disabled", await site.TypeAsync("drill", "find /etc/tenet /var/lib/tenet -type f; systemctl is-enabled tenet || true"));
+        }
+
+        await site.TypeAsync("drill", "mount -o remount,bind,rw /mnt/backup");
+        await site.TypeAsync("drill", $"{Join(await site.TypeAsync("n1", "tenetctl token create"))}test -e /var/log/tenet/audit.log; tenetctl backup status");
+    }
+
     /// <summary>The commands of docs/operations/sites.md that need systemd.</summary>
     private static async Task TakeOverAsync(ProductionSite site, string[] machines)
     {
@@ -127,6 +161,7 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
 
         Assert.StartsWith(join.Split('@')[0], Join(await site.TypeAsync("n1", Step("Install"))));
         await site.TypeAsync("n2", $"{join}\nsystemctl is-enabled tenet");
+        await site.TypeAsync("n3", "tenetctl backup status");
         await site.EventuallyAsync("n3", Step("Install", 2));
         await site.TypeAsync("n2", Step("Users") + Step("Tokens"));
         Assert.Contains("permission denied", (await site.TryAsync("n3", $"{AsApp} put /config/a 1")).Errors);
