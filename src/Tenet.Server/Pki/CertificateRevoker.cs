@@ -123,8 +123,13 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
 
     private void Tidy(ClusterRecord record)
     {
-        record.Machines.Drop(machine => machine.AwaitedUntil == 0 && !machines.Counts(machine));
-        MachineKeys.Readmit(record, data.Members.Current.Members.Where(static listed => listed.Name.Length == 0).SelectMany(static listed => listed.PeerUrls));
+        string[] addedUrls = [.. data.Members.Current.Members.Where(static listed => listed.Name.Length == 0).SelectMany(static listed => listed.PeerUrls)];
+        foreach (RecordedMachine machine in record.Machines.Where(machine => machine.AwaitedUntil != 0 && addedUrls.Contains(machine.PeerUrl)))
+            machine.WasAdded = true;
+
+        // Only the leader's clock ends the wait for a machine.
+        record.Machines.Drop(machine => (machine.AwaitedUntil == 0 || machine.WasAdded) && !machines.Counts(machine));
+        MachineKeys.Readmit(record, addedUrls);
         UserCertificates.Tidy(record, Exists, Now);
     }
 }

@@ -1,7 +1,10 @@
+using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
 using Tenet.Archive;
+using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
@@ -88,6 +91,30 @@ public sealed class CredentialTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _first.ControlAsync("ca", "rotate");
         Assert.Matches("machine/renew.*new keys", File.ReadAllText(_first["audit.log"]));
+    }
+
+    [Fact]
+    public async Task A_full_record_refuses_no_revocation_even_of_a_machine_that_has_never_run()
+    {
+        await _second.SetUpAsync("join", await _first.ServeAsync("init"));
+        string added = await _first.ControlAsync("member", "add", "n2", "--learner", $"--peer-urls=https://127.0.0.1:{_second.Port + 1}");
+        await Eventually.TrueAsync("the addition is recorded", () => RecordOf(_first).Machines.Any(static machine => machine.WasAdded));
+        await _first.Member!.StopAsync();
+        ClusterRecord full = RecordOf(_first);
+        full.Revision += 10;
+        full.Ca.EarlierPins.Add(new string('0', RecordChanges.BytesMax));
+        byte[] bytes = [0, 0, 0, 0, .. full.ToByteArray()];
+        BinaryPrimitives.WriteUInt32BigEndian(bytes, Crc32C.Compute(full.ToByteArray()));
+        await File.WriteAllBytesAsync(_first["pki/record"], bytes);
+        await _first.ServeAsync("init");
+
+        Assert.Contains("record is full", (await _first.TryControlAsync("token", "create")).Errors);
+        await Credential.RootOf(_second).WorksAsync(_first);
+        await _first.ControlAsync("member", "remove", added.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]);
+        await Credential.RootOf(_second).IsRevokedAsync(_first);
+        Credential root = Credential.RootOf(_first);
+        await _first.ControlAsync("user", "revoke", "root");
+        await root.IsRevokedAsync(_first);
     }
 
     [Fact]
