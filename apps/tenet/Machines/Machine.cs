@@ -24,15 +24,15 @@ internal sealed class Machine : IMachine
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
     {
-        _member = options.Member;
         _shared = SharedSettings.Of(flags);
         Files = new PkiDirectory(flags.Text("pki-dir"));
+        _member = options.Member with { ArchiveKeyFile = options.Member.ArchiveKeyFile ?? Files[MachineLayout.ArchiveKeys] };
         string[] extraNames = flags.Text("pki-extra-names").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (extraNames.FirstOrDefault(static name => Uri.CheckHostName(name is ['*', '.', .. var domain] ? domain : name) == UriHostNameType.Unknown) is { } wrong)
             throw new FlagsRefusedException($"--pki-extra-names: \"{wrong}\" is no DNS name and no IP address");
         Certificates = new MachineCertificates(Files, _member, extraNames);
         Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(this, _shared, log).ServeAsync);
-        Options = options with { Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
+        Options = options with { Member = _member, Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
         Witness = new Witness(this, TimeProvider.System);
     }
 
@@ -63,6 +63,9 @@ internal sealed class Machine : IMachine
 
     /// <summary>Null also while it has no leader.</summary>
     public Member? Connected => Running is { Ready.IsCompleted: true } member && member.Addresses.HasLeader ? member : null;
+
+    /// <summary>The newer of the member's record and the copy; null if there is neither.</summary>
+    public ClusterRecord? Record => RecordChanges.Newer(_attached?.Machines.Applied, Files.Record) is { Ca: not null } newest ? newest : null;
 
     public bool WasRemoved => _attached?.Failure is { IsCompletedSuccessfully: true, Result: MemberRemovedException.Line };
 
@@ -109,10 +112,10 @@ internal sealed class Machine : IMachine
     /// <summary>They never go back, also while the member restarts to heal.</summary>
     private RevokedCertificates? NewestRevocations()
     {
-        ClusterRecord? newest = RecordChanges.Newer(_attached?.Machines.Applied, Files.Record);
+        ClusterRecord? newest = Record;
         lock (_revoking)
         {
-            if (newest is { Ca: not null } && newest.Revision > (_revoked?.Record.Revision ?? 0))
+            if (newest is not null && newest.Revision > (_revoked?.Record.Revision ?? 0))
                 _revoked = new RevokedCertificates(newest, _revoked);
             return _revoked;
         }

@@ -11,12 +11,14 @@ internal static class LocalMachine
     public static void Complete(GlobalFlags flags, string directory)
     {
         string pki = Path.Combine(directory, MachineLayout.Pki);
-        if (flags.DiscoverySrv.IsGiven || !File.Exists(Path.Combine(directory, MachineLayout.Configuration)) || Endpoints(flags, pki) is not [var own, ..] known)
+        if (flags.DiscoverySrv.IsGiven || !File.Exists(Path.Combine(directory, MachineLayout.Configuration)) || Urls(flags, pki, MachineLayout.Endpoints) is not [var own, ..] known)
             return;
-        flags.OtherEndpoints = flags.Endpoints.IsGiven ? [] : known[1..];
+        string[] standbys = Urls(flags, pki, MachineLayout.Standbys);
+        flags.OtherEndpoints = flags.Endpoints.IsGiven || HasLeft(pki) ? [] : known[1..];
+        flags.KnownEndpoints = flags.Endpoints.IsGiven ? [] : [.. known.Union(standbys).Skip(1)];
         if (!flags.Endpoints.IsGiven)
             flags.Endpoints.Set(own);
-        else if (!flags.Endpoints.Value.All(endpoint => IsAmong(known, endpoint.Trim())))
+        else if (!flags.Endpoints.Value.All(endpoint => IsAmong([.. known, .. standbys], endpoint.Trim())))
             return;
 
         // The machines of a cluster reach each other directly, whatever proxy they have for backups.
@@ -29,6 +31,10 @@ internal static class LocalMachine
         flags.Key.Set(Path.Combine(pki, MachineLayout.RootKey));
     }
 
+    /// <summary>The others that such a machine knows may be a fork that still accepts writes.</summary>
+    private static bool HasLeft(string pki) =>
+        ((string[])[MachineLayout.Superseded, MachineLayout.Removed, MachineLayout.Clone]).Any(verdict => File.Exists(Path.Combine(pki, verdict)));
+
     private static bool IsAmong(string[] known, string endpoint)
     {
         string url = endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"https://{endpoint}";
@@ -36,11 +42,11 @@ internal static class LocalMachine
         return known.Contains(url) || url == $"https://127.0.0.1:{port}" || url == $"https://localhost:{port}";
     }
 
-    private static string[] Endpoints(GlobalFlags flags, string pki)
+    private static string[] Urls(GlobalFlags flags, string pki, string file)
     {
         try
         {
-            return File.ReadAllLines(Path.Combine(pki, MachineLayout.Endpoints));
+            return File.ReadAllLines(Path.Combine(pki, file));
         }
         catch (UnauthorizedAccessException denied) when (!flags.Endpoints.IsGiven && !flags.CaCert.IsGiven && !flags.Cert.IsGiven)
         {

@@ -49,6 +49,7 @@ internal sealed class IssueCommand(FlagSet flags)
         long seconds = _lifetime.IsGiven ? (long)Math.Ceiling(_lifetime.Value.TotalSeconds) : recorded.Seconds;
         if (recorded.NeedsStamp && record.Machines.Any(static machine => !machine.Revokes))
             await RequireStampingAsync(session, user);
+        string endpoints = await VotersAsync(session);
         if (permissions.Length > 0)
             await UnlessAsync(EtcdErrors.UserNameNotFound, CheckOtherRightsAsync(session, user));
         try
@@ -57,12 +58,20 @@ internal sealed class IssueCommand(FlagSet flags)
             IssueRequest request = new() { User = user, PublicKey = ByteString.CopyFrom(files.PublicKeyOf(user)), Seconds = seconds };
             IssueResponse issued = await IssueAsync(session, request, mayAdd: permissions.Length > 0);
             await GrantAsync(session, user, permissions);
-            return Written(user, files, files.Write(issued), string.Join(',', record.Machines.SelectMany(static machine => machine.ClientUrls).Order(StringComparer.Ordinal)));
+            return Written(user, files, files.Write(issued), endpoints);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(ExitCode.InputOutput, failure.Message, failure);
         }
+    }
+
+    private static async Task<string> VotersAsync(Session session)
+    {
+        // A cluster without a CA is refused here, before any file is made.
+        await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        MemberListResponse list = await session.AskAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true });
+        return string.Join(',', list.Members.Where(static member => !member.IsLearner).SelectMany(static member => member.ClientURLs).Order(StringComparer.Ordinal));
     }
 
     /// <summary>A script's unset variable must not open all keys.</summary>

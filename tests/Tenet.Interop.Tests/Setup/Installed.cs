@@ -8,7 +8,9 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 {
     private readonly Scratch _scratch = new();
 
-    public int Port { get; } = ThreePorts();
+    public int Port { get; set; } = ThreePorts();
+
+    public string Url => $"https://127.0.0.1:{Port}";
 
     public RunningProgram? Member { get; private set; }
 
@@ -17,9 +19,12 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     /// <summary>Finds a program by its name.</summary>
     public Func<string, ServerBinary> Programs { get; set; } = Binaries.Built;
 
-    private Dictionary<string, string> Variables => new() { ["TENET_DIR"] = _scratch.Path };
+    public Dictionary<string, string> Variables => field ??= new(ObjectStore.Variables()) { ["TENET_DIR"] = _scratch.Path };
 
     public string[] Place => [.. name is null ? [] : new[] { "--name", name }, "--host", "127.0.0.1", "--port", $"{Port}"];
+
+    /// <summary>The URL of its directory <c>archive</c>, which this makes.</summary>
+    public string Archive() => $"file://{Directory.CreateDirectory(this["archive"])}";
 
     public static string TokenIn(string printed) => Token().Match(printed).Value;
 
@@ -33,7 +38,14 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     }
 
     public RunningProgram Start(params string[] command) =>
-        Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [.. command, .. Place]);
+        Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [command[0], .. Place, .. command[1..]]);
+
+    public async Task KillAtAsync(string file, params string[] command)
+    {
+        await using RunningProgram killed = Start(command);
+        Assert.True(SpinWait.SpinUntil(() => Path.Exists(this[file]), Eventually.Limit), killed.Log);
+        await killed.KillAsync();
+    }
 
     /// <returns>The token that it prints, if any.</returns>
     public async Task<string> ServeAsync(params string[] command)
@@ -44,6 +56,12 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         Assert.False(member.HasExited, member.Log);
         return TokenIn(member.Log);
     }
+
+    /// <summary>Waits until a file of its directory pki has the other machine's client URL.</summary>
+    public Task ListsAsync(string file, Installed other) =>
+        Eventually.TrueAsync($"{file} has {other.Url}", () => File.Exists(this[$"pki/{file}"]) && File.ReadAllLines(this[$"pki/{file}"]).Contains(other.Url));
+
+    public RunningProgram StartControl(params string[] command) => RunningProgram.Start(Binaries.Built("tenetctl") with { Variables = Variables }, command);
 
     public Task<ToolResult> TryControlAsync(params string[] command) => RunAsync("tenetctl", command);
 
@@ -60,7 +78,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         _scratch.Dispose();
     }
 
-    private static int ThreePorts()
+    public static int ThreePorts()
     {
         while (true)
         {
