@@ -32,7 +32,8 @@ internal sealed class Machine : IMachine
             throw new FlagsRefusedException($"--pki-extra-names: \"{wrong}\" is no DNS name and no IP address");
         Certificates = new MachineCertificates(Files, _member, extraNames);
         Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(this, _shared, log).ServeAsync);
-        Options = options with { Member = _member, Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };
+        Plan = new MachinePlan(Files, _member, () => Running);
+        Options = options with { Member = _member, Machine = this, Plan = Plan };
         Witness = new Witness(this, TimeProvider.System);
     }
 
@@ -44,6 +45,8 @@ internal sealed class Machine : IMachine
     public MachineCertificates Certificates { get; }
 
     public SideProtocol Joining { get; }
+
+    public MachinePlan Plan { get; }
 
     public Witness Witness { get; }
 

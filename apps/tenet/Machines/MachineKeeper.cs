@@ -52,6 +52,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
         await keeper.TryAsync(Certificates, () => Task.Run(machine.Certificates.FinishKeyChange));
         await keeper.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
         await keeper.TryAsync(Certificates, keeper._certificates.StepAsync);
+        machine.Plan.MayServe = keeper._verdicts.ListenAsync();
         keeper._running = keeper.RunAsync();
         return keeper;
     }
@@ -69,6 +70,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
         FollowAsync(Certificates, KeepCertificatesAsync),
         FollowAsync("revoke the certificates of removed users and members", RevokeAsync),
         RepeatAsync(Questions, _verdicts.AskAbsentAsync),
+        CallFormerAsync(),
         RepeatAsync("ask the machines that have called", _verdicts.AskCallersAsync),
         RepeatAsync("put this machine's address into the member list", FollowAddressAsync),
         RepeatAsync("note that this member serves", NoteServiceAsync));
@@ -79,6 +81,16 @@ internal sealed class MachineKeeper : IAsyncDisposable
         {
             await Task.Delay(Interval, _clock, _stopping.Token);
             await TryAsync(duty, step);
+        }
+    }
+
+    /// <summary>These rounds overlap, so a machine that comes back is called within a second, also beside a dead address.</summary>
+    private async Task CallFormerAsync()
+    {
+        while (true)
+        {
+            _ = TryAsync("call the former addresses", _verdicts.AskFormerAsync);
+            await Task.Delay(Interval, _clock, _stopping.Token);
         }
     }
 

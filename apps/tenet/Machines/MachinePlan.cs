@@ -13,6 +13,8 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
 {
     public bool RequiresAuthentication => OsFileSystem.Instance.FileExists(Path.Combine(options.DataDirectory, FoundingFiles.TokenName));
 
+    public Task MayServe { get; set; } = Task.CompletedTask;
+
     public string AdviceAfterLoss => "Mount the members' disks, or run 'tenet init --restore=latest' on one machine";
 
     public string AdviceToRestoreArchive => $"stop the members, move {options.MemberDirectory} aside on each, and run 'tenet init --restore=latest' on one";

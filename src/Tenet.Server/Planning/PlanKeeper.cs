@@ -35,6 +35,7 @@ internal sealed class PlanKeeper(
         try
         {
             await published;
+            await _source.MayServe;
             while (!state.Stopping)
             {
                 ClusterView before = data.Members.Current;

@@ -58,6 +58,26 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task A_cluster_that_was_replaced_at_another_address_serves_nobody()
+    {
+        await using Installed lost = new("n1");
+        await using Installed restored = new("n2");
+        await lost.ServeAsync("init");
+        await lost.ControlAsync("token", "create");
+        await Eventually.TrueAsync("it has served", () => File.Exists(lost["data/member/served"]));
+        await lost.ControlAsync("snapshot", "save", lost["saved.db"]);
+        await lost.Member!.KillAsync();
+        DateTimeOffset isNoRestart = DateTimeOffset.UtcNow.AddSeconds(2);
+        await restored.ServeAsync("init", "--snapshot", lost["saved.db"], "--backup-key-file", lost["pki/backup.keys"]);
+        await Eventually.TrueAsync("it has been off for a while", () => DateTimeOffset.UtcNow > isNoRestart);
+
+        Assert.Equal(1, await lost.Start("init").EndsAsync());
+        Assert.Contains("the cluster was restored without this machine", lost.Member.Log);
+        Assert.DoesNotContain("ready to serve client requests", lost.Member.Log);
+        await restored.ControlAsync("put", "a", "1");
+    }
+
+    [Fact]
     public async Task A_machine_that_has_missed_three_CAs_comes_back()
     {
         await using Installed first = new("n1");

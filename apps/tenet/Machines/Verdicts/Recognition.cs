@@ -26,7 +26,7 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
         response.Successions.AddRange(record.Successions.Select(succession => Claim.Own(succession).Sent(now)));
         if (shown is null || !(shown.IsOf(record, now) || shown.IsOf(record.OldCa, now)))
             return response;
-        response.Machine = machine.Identity();
+        (response.Machine, response.IsWaiting) = (machine.Identity(), machine.Connected is null);
         Claim? claim = request.Claim is null ? null : Claim.Received(request.Claim, now);
         response.Testimony = claim is null ? Testimony.Unknown : machine.Witness.About(claim, record);
         if (request.Machine is not { } calling || request.Process == 0 || request.Process == machine.Process)

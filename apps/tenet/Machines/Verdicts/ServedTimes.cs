@@ -45,6 +45,9 @@ internal sealed class ServedTimes(IFileSystem files, string memberDirectory)
         return periods.Any(period => period.To < claim.LocalMillis) ? Testimony.Allows : Testimony.Unknown;
     }
 
+    /// <summary>False also for a member that has never served.</summary>
+    public bool HasEndedBefore(DateTimeOffset time) => (_noted ?? Read()) is [.., var last] && last.To < time.ToUnixTimeMilliseconds();
+
     /// <summary>True while the next note may still extend the last period over this claim's time.</summary>
     public bool IsTooEarlyFor(Claim claim, DateTimeOffset now) =>
         _noted is [.., var last] && last.To < claim.LocalMillis && now.ToUnixTimeMilliseconds() - last.To <= ElectionMillis;

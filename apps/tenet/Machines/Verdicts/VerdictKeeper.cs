@@ -14,6 +14,12 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     /// <summary>Former addresses are asked in each round for so long, and then once a minute.</summary>
     private static readonly TimeSpan ReturnIsLikely = TimeSpan.FromDays(30);
 
+    /// <summary>A successor calls each second.</summary>
+    private static readonly TimeSpan ListeningTime = TimeSpan.FromSeconds(2);
+
+    /// <summary>A caller is called back, and the peers are heard, within this time.</summary>
+    private static readonly TimeSpan HearingTime = TimeSpan.FromSeconds(6);
+
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource<Verdict> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -22,6 +28,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
 
     private readonly Recent<string, bool> _askedLately = new(clock, TimeSpan.FromMinutes(1));
     private HashSet<(string Url, long? ConnectedSince)> _connections = [];
+    private bool _hasServingPeer;
 
     /// <summary>Completes when the member must not run.</summary>
     public Task<Verdict> Ended => _ended.Task;
@@ -43,9 +50,24 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
         }
     }
 
+    /// <summary>
+    /// Completes when the member may serve. A cluster that was off as a whole may have been replaced at addresses that it does not know, so it first waits
+    /// for a call from there.
+    /// </summary>
+    public async Task ListenAsync()
+    {
+        if (_hasServingPeer || !machine.Witness.Served.HasEndedBefore(clock.GetUtcNow() - ListeningTime))
+            return;
+        await Task.Delay(ListeningTime, clock, cancellation);
+        if (machine.News.Addresses.All.Count > 0 || machine.News.MovedTo is not null || Ended.IsCompleted)
+            await Task.Delay(HearingTime, clock, cancellation);
+    }
+
     public Task AskAllAsync() => AskAsync(All, [], Verdict.Member);
 
-    public Task AskAbsentAsync() => AskAsync(own => [.. machine.Connected is null ? All(own) : Unsettled(own), .. Former(own)], [], Verdict.Member);
+    public Task AskAbsentAsync() => AskAsync(own => machine.Connected is null ? All(own) : Unsettled(own), [], Verdict.Member);
+
+    public Task AskFormerAsync() => AskAsync(Former, [], Verdict.Member);
 
     public Task AskCallersAsync() => AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Claims.All.Values], Verdict.Member);
 
@@ -111,6 +133,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
 
     private void Learn(Answer peer, ClusterRecord own)
     {
+        _hasServingPeer |= !peer.Response.IsWaiting;
         if (peer.Process == machine.Process)
             _ownUrls[peer.Url] = true;
         if (peer.Revision > own.Revision)

@@ -9,6 +9,9 @@ internal interface IPlanSource
     /// <summary>True if no client may be served while authentication is off.</summary>
     bool RequiresAuthentication { get; }
 
+    /// <summary>No client is served before this completes.</summary>
+    Task MayServe => Task.CompletedTask;
+
     /// <summary>What a person can do when the cluster is lost: how to restore it, and how to begin anew.</summary>
     string AdviceAfterLoss { get; }
 
