@@ -3,6 +3,9 @@ namespace Tenet.Archive;
 /// <summary>The objects of an archive: a store, and the keys for what is in it. Any thread.</summary>
 internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = null)
 {
+    /// <summary>Follows the name of an object while a restore looks for its writer (docs/spec/archive.md, 9).</summary>
+    public const string Aside = ".aside";
+
     private int _unencryptedRead;
 
     /// <summary>The number of copies and objects with entries that were opened and are not encrypted, although there is a key.</summary>
@@ -12,10 +15,9 @@ internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = nu
 
     public ArchiveKeys Keys { get; } = keys ?? ArchiveKeys.None;
 
-    /// <summary>Where an object with entries lies while a restore looks for its writer (docs/spec/archive.md, 9).</summary>
-    public static string AsideName(string name) => name.Replace("/log/", "/aside/", StringComparison.Ordinal);
-
-    public static string UsualName(string name) => name.Replace("/aside/", "/log/", StringComparison.Ordinal);
+    /// <summary>The objects among these names that are set aside.</summary>
+    public static IEnumerable<ObjectName> AsideIn(IEnumerable<string> names) =>
+        names.Where(static name => name.EndsWith(Aside, StringComparison.Ordinal)).Select(static name => ObjectName.Parse(name[..^Aside.Length])).OfType<ObjectName>();
 
     /// <summary>An object in a message.</summary>
     public string PathOf(string name) => $"{store.Place.TrimEnd('/')}/{name}";
@@ -43,11 +45,11 @@ internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = nu
         {
             return store.Read(name, cancellation);
         }
-        catch (FileNotFoundException) when (AsideName(name) != name)
+        catch (FileNotFoundException)
         {
-            if (store.List(AsideName(name), cancellation).Count == 0)
+            if (store.List(name + Aside, cancellation).Count == 0)
                 throw;
-            return store.Read(AsideName(name), cancellation);
+            return store.Read(name + Aside, cancellation);
         }
     }
 

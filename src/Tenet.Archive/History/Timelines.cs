@@ -54,7 +54,7 @@ internal sealed class Timelines
     {
         IReadOnlyList<string> names = archive.Store.List("", cancellation);
         ILookup<string, ObjectName> objects = names.Select(ObjectName.Parse).OfType<ObjectName>().ToLookup(static name => name.Cluster);
-        ObjectName[] aside = [.. names.Where(static name => ArchiveObjects.UsualName(name) != name).Select(ArchiveObjects.UsualName).Select(ObjectName.Parse).OfType<ObjectName>()];
+        ObjectName[] aside = [.. ArchiveObjects.AsideIn(names)];
         HashSet<string> restored = [.. names.Where(static name => name == TimelineOrigin.NameOf(ClusterOf(name))).Select(ClusterOf)];
         List<string> damage = [];
         Timeline[] all =

@@ -34,7 +34,7 @@ internal sealed class WriterProbe(ArchiveObjects archive, Timelines seen, TimePr
         {
             ObjectName[] last = [.. known.GroupBy(static name => name.Cluster).SelectMany(static all => all.GroupBy(static name => name.Last.Index).MaxBy(static some => some.Key)!)];
             foreach (ObjectName name in last)
-                Move(name.ToString(), ArchiveObjects.AsideName(name.ToString()));
+                Move(name.ToString(), name + ArchiveObjects.Aside);
             known.ExceptWith(last);
             return await WatchAsync(known, time + rest, cancellation);
         }
@@ -47,13 +47,13 @@ internal sealed class WriterProbe(ArchiveObjects archive, Timelines seen, TimePr
     /// <summary>Ends a probe, also one that was killed. An object that its writer has made again stays, because later ones continue its chain.</summary>
     private void PutBack()
     {
-        foreach (string aside in seen.All.SelectMany(timeline => _store.List(ArchiveObjects.AsideName($"{timeline.Cluster}/log/"), CancellationToken.None)))
+        string[] names = [.. seen.All.SelectMany(timeline => _store.List($"{timeline.Cluster}/log/", CancellationToken.None))];
+        foreach (string name in ArchiveObjects.AsideIn(names).Select(static name => name.ToString()))
         {
-            string name = ArchiveObjects.UsualName(aside);
-            if (_store.List(name, CancellationToken.None).Contains(name))
-                _store.Delete(aside, CancellationToken.None);
+            if (names.Contains(name))
+                _store.Delete(name + ArchiveObjects.Aside, CancellationToken.None);
             else
-                Move(aside, name);
+                Move(name + ArchiveObjects.Aside, name);
         }
     }
 
@@ -72,9 +72,15 @@ internal sealed class WriterProbe(ArchiveObjects archive, Timelines seen, TimePr
     private IEnumerable<ObjectName> Entries(CancellationToken cancellation) =>
         (seen.Living() is { Count: > 0 } living ? living : seen.All).SelectMany(timeline => archive.List($"{timeline.Cluster}/log/", cancellation));
 
-    /// <summary>The object may be the only copy of its entries. So the new one is read back before the old one goes.</summary>
+    /// <summary>The object may be the only copy of its entries. So in a bucket, the new one is read back before the old one goes.</summary>
     private void Move(string from, string to)
     {
+        if (_store is DirectoryStore directory)
+        {
+            directory.Rename(from, to);
+            return;
+        }
+
         using (Stream source = _store.Read(from, CancellationToken.None))
             _store.Write(to, source.CopyTo, CancellationToken.None);
         bool isWhole = DigestOf(from).SequenceEqual(DigestOf(to));

@@ -78,6 +78,13 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
             files.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
+    /// <summary>Renames an object within its directory. It keeps its owner, who may be another user than the caller.</summary>
+    internal void Rename(string name, string other)
+    {
+        files.Rename(PathOf(name), PathOf(other));
+        files.SyncDirectory(Path.GetDirectoryName(PathOf(other))!);
+    }
+
     /// <summary>The space for a copy of the database. The reserve is for entries, and for a member on the same volume.</summary>
     internal CopySpace SpaceForCopy() => new(files, directory) { Reserve = CopySpace.WriteReserve };
 

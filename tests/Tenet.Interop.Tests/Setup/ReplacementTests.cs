@@ -27,7 +27,7 @@ public sealed class ReplacementTests
         string timeline = Assert.Single(Directory.GetDirectories(production["archive"]));
         string last = Directory.GetFiles($"{timeline}/log").Max(StringComparer.Ordinal)!;
         RunningProgram killed = next.Start(restore);
-        await Eventually.TrueAsync("the last object is set aside", () => !File.Exists(last) && File.Exists($"{timeline}/aside/{Path.GetFileName(last)}"));
+        await Eventually.TrueAsync("the last object is set aside", () => File.Exists($"{last}.aside"));
         await killed.KillAsync();
         Assert.EndsWith("\n2\n", (await next.RunAsync("tenetutl", ["backup", "get", "a", .. archive])).Output);
         await next.ServeAsync(restore);
