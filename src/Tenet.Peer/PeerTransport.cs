@@ -182,10 +182,10 @@ public sealed class PeerTransport : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };
 
-    void IPeerTransport.Redirect(ulong memberId, IReadOnlyList<string> urls)
+    void IPeerTransport.Redirect(ulong memberId, string url)
     {
-        if (UsableUrls(urls) is { Count: > 0 } usable)
-            Find(memberId)?.Urls.Update(usable);
+        if (UsableUrls([url]) is [var usable])
+            Find(memberId)?.Urls.Redirect(usable);
     }
 
     /// <inheritdoc/>

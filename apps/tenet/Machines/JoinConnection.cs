@@ -22,13 +22,16 @@ internal sealed class JoinConnection(SslStream stream, List<byte[]> shown, JoinG
 
     /// <summary>Connects, and lets <paramref name="talk"/> check and ask the server.</summary>
     /// <exception cref="IOException">There is no such server, or no answer in time.</exception>
-    public static async Task<T> CallAsync<T>(Outgoing outgoing, Uri address, PkiDirectory? own, TimeSpan timeout, Func<JoinConnection, Task<T>> talk, CancellationToken cancellation)
+    public static async Task<T> CallAsync<T>(
+        Outgoing outgoing, Uri address, PkiDirectory? own, TimeSpan timeout, Func<JoinConnection, Task<T>> talk, CancellationToken cancellation, TimeSpan? onceConnected = null)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(timeout);
         try
         {
             await using SslStream stream = new(await outgoing.ConnectAsync(address.IdnHost, address.Port, deadline.Token));
+            if (onceConnected is { } longer)
+                deadline.CancelAfter(longer);
             List<byte[]> shown = [];
             await stream.AuthenticateAsClientAsync(OptionsOf(own, shown), deadline.Token);
             if (stream.NegotiatedApplicationProtocol != new SslApplicationProtocol(JoinProtocol.Name))

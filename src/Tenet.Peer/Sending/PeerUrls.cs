@@ -6,12 +6,13 @@ internal sealed class PeerUrls(IReadOnlyList<string> urls)
     private readonly Lock _lock = new();
     private IReadOnlyList<string> _urls = urls;
     private int _picked;
+    private string? _redirect;
 
     /// <summary>Gets the URL in use.</summary>
     public string Pick()
     {
         lock (_lock)
-            return _urls[_picked];
+            return _redirect ?? _urls[_picked];
     }
 
     /// <summary>All URLs.</summary>
@@ -43,6 +44,14 @@ internal sealed class PeerUrls(IReadOnlyList<string> urls)
                 return;
             _urls = urls;
             _picked = 0;
+            _redirect = urls.Contains(_redirect) ? null : _redirect;
         }
+    }
+
+    /// <summary>Uses this URL for as long as it is not among the others.</summary>
+    public void Redirect(string url)
+    {
+        lock (_lock)
+            _redirect = _urls.Contains(url) ? null : url;
     }
 }

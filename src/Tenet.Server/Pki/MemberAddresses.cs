@@ -17,14 +17,10 @@ internal sealed class MemberAddresses(LocalMember member, EngineState state, IPe
     public long? ConnectedSince(string name) => Named(name) is { } listed ? peers.ConnectedSince(listed.Id) : null;
 
     /// <summary>Dials a member where its machine has answered. The list needs a quorum to change, and a quorum may need that member.</summary>
-    /// <returns>True if the list has another address. Each change of the list ends this, so it must then be repeated.</returns>
-    public bool Redirect(string name, string url)
+    public void Redirect(string name, string url)
     {
-        if (Named(name) is not { } listed)
-            return false;
-        bool hasMoved = !listed.PeerUrls.Contains(url);
-        peers.Redirect(listed.Id, hasMoved ? [url] : listed.PeerUrls);
-        return hasMoved;
+        if (Named(name) is { } listed)
+            peers.Redirect(listed.Id, url);
     }
 
     /// <summary>Puts this member's own peer URLs into the list. It proposes that itself, so the leader may be of any version.</summary>

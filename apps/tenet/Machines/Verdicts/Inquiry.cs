@@ -6,7 +6,8 @@ namespace Tenet.App.Machines;
 /// <summary>One round of questions to other machines. It gathers the evidence for a verdict, and changes nothing.</summary>
 internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider clock, CancellationToken cancellation)
 {
-    private readonly OtherMachines _others = new(machine.Files, own, clock);
+    private static readonly TimeSpan BusyTimeout = TimeSpan.FromSeconds(8);
+
     private readonly RecordedMachine _identity = machine.Identity();
     private readonly Claim[] _successions = [.. own.Successions.Select(Claim.Own)];
 
@@ -68,7 +69,11 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
     private async Task<Dispute?> AskAsync(string url, Claim? claim)
     {
         JoinRequest Request() => new() { Machine = _identity, Process = machine.Process, Claim = claim?.Sent(clock.GetUtcNow()) };
-        if (await _others.AskAsync(url, Request, cancellation) is not { } answer)
+
+        // A peer that is frozen must not hold a start up. But an original, a successor or a witness that is busy must be heard.
+        bool isPeer = url != Recorded.PeerUrl && own.Machines.Any(other => other.PeerUrl == url);
+        OtherMachines others = new(machine.Files, own, clock) { OnceConnected = isPeer && claim is null ? null : BusyTimeout };
+        if (await others.AskAsync(url, Request, cancellation) is not { } answer)
             return null;
         string? name = own.Machines.FirstOrDefault(other => other.PeerUrl == url)?.Name;
         answer = answer with { IsConnected = name is not null && machine.Connected?.Addresses.ConnectedSince(name) is not null };

@@ -138,9 +138,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
             _ownUrls[peer.Url] = true;
         if (peer.Revision > own.Revision)
             machine.Keep(peer.Response.Record);
-        if (peer.Response.Machine is not { } there || machine.Files.Record?.MachineWith(peer.Key, there.Name) is not { } known)
-            return;
-        if (machine.Running?.Addresses.Redirect(known.Name, there.PeerUrl) == true)
-            machine.News.Addresses.Note(there.PeerUrl, known.Name);
+        if (peer.Response.Machine is { } there && machine.Record?.MachineWith(peer.Key, there.Name) is { } known)
+            machine.Running?.Addresses.Redirect(known.Name, there.PeerUrl);
     }
 }

@@ -60,8 +60,8 @@ public interface IPeerTransport
         // A transport that cannot be asked has nothing to show.
     }
 
-    /// <summary>Dials a member at these URLs, up to the next <see cref="Update"/>.</summary>
-    internal void Redirect(ulong memberId, IReadOnlyList<string> urls)
+    /// <summary>Dials a member at this URL for as long as the membership lacks it.</summary>
+    internal void Redirect(ulong memberId, string url)
     {
         // A transport without addresses finds members by their IDs.
     }
