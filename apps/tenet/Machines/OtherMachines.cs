@@ -27,6 +27,10 @@ internal sealed class OtherMachines(PkiDirectory files, ClusterRecord own, TimeP
         {
             JoinResponse response = await server.AskAsync(new JoinRequest(request()) { CrossCertificates = { own.Ca.CrossCertificates() } });
             Answer answer = new(url, server.Shown.Key, server.Process, response) { IsCurrent = server.IsOf(own, clock.GetUtcNow()) };
+
+            // A machine whose data was moved away stands for no cluster, whatever its record says.
+            if (!server.HasData && !answer.KnowsCaller)
+                return null;
             return answer.IsCurrent || server.Shown.IsOf(own.OldCa, clock.GetUtcNow()) ? answer : null;
         }
     }

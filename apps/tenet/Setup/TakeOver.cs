@@ -107,7 +107,14 @@ internal sealed class TakeOver
             ?? throw new IOException("this machine has no copy of the cluster's record");
         RecordedMachine own = machine.Entry(record.Ca);
         ulong cluster = Convert.ToUInt64(origin.Cluster, 16);
-        machine.Files.Store(Successions.After(record, own, new RecordedSuccession { ClusterId = cluster, TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), StandbyKey = own.Key }));
+        RecordedSuccession succession = new()
+        {
+            ClusterId = cluster,
+            TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            StandbyKey = own.Key,
+            WasAtItsAddress = record.MachineWith(own.Key, own.Name) is { } recorded && OwnAddress.IsOwn(EtcdUrl.Parse(recorded.PeerUrl).Host),
+        };
+        machine.Files.Store(Successions.After(record, own, succession));
         machine.Files.Store(new FoundingMark(cluster, ""));
 
         // Until the member serves, tenetctl would go on to the former voters.

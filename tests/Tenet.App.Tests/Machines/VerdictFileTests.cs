@@ -42,7 +42,7 @@ public sealed class VerdictFileTests : IDisposable
 
     [Theory]
     [InlineData("7", false)]
-    [InlineData("7\nwhy\n1 ab 2000 1000 0 \n", true)]
+    [InlineData("7\nwhy\n1 1000 08ab0110d00f\n", true)]
     public void A_stored_verdict_holds_for_its_record(string text, bool hasClaim)
     {
         PkiDirectory files = new(_scratch.Path);

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
-using Tenet.Foundation.Text;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
 
@@ -35,16 +36,20 @@ internal static class StoredVerdict
 
     private static string RevisionOf(PkiDirectory files) => (files.Record?.Revision ?? 0).ToString(CultureInfo.InvariantCulture);
 
-    private static string TextOf(Claim? claim) => claim?.Succession is { } made
-        ? string.Create(CultureInfo.InvariantCulture, $"1 {made.ClusterId:x} {made.TimeMillis} {claim.LocalMillis} {(made.ContinuesArchive ? 1 : 0)} {made.StandbyKey}\n")
-        : "";
+    private static string TextOf(Claim? claim) =>
+        claim is null ? "" : string.Create(CultureInfo.InvariantCulture, $"1 {claim.LocalMillis} {Convert.ToHexStringLower(claim.Succession.ToByteArray())}\n");
 
     private static Claim? ClaimIn(string line)
     {
-        if (line.Split(' ') is not ["1", var cluster, var theirs, var ours, var continues, var standby] || !HexId.TryParse(cluster, out ulong id))
+        try
+        {
+            return line.Split(' ') is ["1", var time, var succession] && long.TryParse(time, CultureInfo.InvariantCulture, out long local)
+                ? new Claim(RecordedSuccession.Parser.ParseChecked(Convert.FromHexString(succession)), local)
+                : null;
+        }
+        catch (Exception damaged) when (damaged is FormatException or InvalidProtocolBufferException)
+        {
             return null;
-        if (!long.TryParse(theirs, CultureInfo.InvariantCulture, out long time) || !long.TryParse(ours, CultureInfo.InvariantCulture, out long local))
-            return null;
-        return new Claim(new RecordedSuccession { ClusterId = id, TimeMillis = time, ContinuesArchive = continues == "1", StandbyKey = standby }, local);
+        }
     }
 }

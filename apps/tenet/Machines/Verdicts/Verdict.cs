@@ -23,7 +23,7 @@ internal sealed record Verdict(Standing Standing, string Reason, Claim? Claim = 
     public static Verdict Member { get; } = new(Standing.Member, "");
 
     public static Verdict Removed { get; } =
-        new(Standing.Removed, $"this machine was removed from its cluster. To bring it back, {WayBack}. 'tenet reset' deletes its keys and data");
+        new(Standing.Removed, $"this machine was removed from its cluster, or its disk is from before a change of its keys. To bring it back, {WayBack}. 'tenet reset' deletes its keys and data");
 
     public static Verdict Superseded(Claim? claim) => new(Standing.Superseded, $"the cluster was restored without this machine, or a standby has taken over: {WayBack}", claim);
 

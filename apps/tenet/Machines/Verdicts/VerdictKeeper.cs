@@ -67,7 +67,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
 
     public Task AskAbsentAsync() => AskAsync(own => machine.Connected is null ? All(own) : Unsettled(own), [], Verdict.Member);
 
-    public Task AskFormerAsync() => AskAsync(Former, [], Verdict.Member);
+    public Task AskFormerAsync() => machine.Running is null ? Task.CompletedTask : AskAsync(Former, [], Verdict.Member);
 
     public Task AskCallersAsync() => AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Claims.All.Values], Verdict.Member);
 
