@@ -1,5 +1,6 @@
 using Tenet.App.Machines;
 using Tenet.Archive;
+using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
@@ -93,6 +94,8 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         DateTimeOffset now = DateTimeOffset.UtcNow;
         ClusterRecord? original = restore is CopyRequest ? RecordIn(Staged.BackendPath) : null;
         Inherit(earlier ?? original);
+        if (earlier?.Machines.Any(machine => machine.HasKey(Machine.Identity().Key)) == false)
+            DropKeys();
         RecordedCa ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now);
         RecordedSuccession succession = new() { ClusterId = mark.ClusterId, TimeMillis = now.ToUnixTimeMilliseconds(), ContinuesArchive = restore is { IsFromArchive: true } };
         ClusterRecord record = earlier is null
@@ -105,6 +108,16 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
             CopyRequest.Store(record, Staged.BackendPath, _environment);
         Machine.Files.Store(record);
         Machine.Files.Store(mark);
+    }
+
+    /// <summary>The keys of a machine that the record does not have may be revoked, and must not count again as the founder's.</summary>
+    private void DropKeys()
+    {
+        foreach (string name in (string[])[MachineLayout.RootKey, MachineLayout.RootCertificate, MachineLayout.PeerCertificate, MachineLayout.ServerCertificate, MachineLayout.MemberKey])
+        {
+            File.Delete(Machine.Files[PkiDirectory.Staged(name)]);
+            File.Delete(Machine.Files[name]);
+        }
     }
 
     /// <summary>An archive is never inherited. Only the one that the command began with has been checked.</summary>

@@ -64,6 +64,9 @@ public sealed class ReplacementTests
     {
         await using ObjectStore store = new();
         await store.StartAsync();
+
+        // The store is slow at its first write, for which it makes volumes.
+        await store.AddAsync("unrelated");
         await OnlyOneGetsAsync(store.Url);
     }
 
@@ -89,6 +92,31 @@ public sealed class ReplacementTests
         await next.ServeAsync("init", "--restore", "2", "--backup-url", lost.Archive());
         Assert.Equal("1", await next.ControlAsync("get", "a", "--print-value-only"));
         Assert.DoesNotContain(retired, File.ReadAllText(next["pki/ca.crt"]));
+    }
+
+    [Fact]
+    public async Task A_restore_on_a_removed_machine_brings_back_no_revoked_files()
+    {
+        await using Installed lost = new("n1");
+        await using Installed removed = new("n2");
+        await removed.ServeAsync("join", await lost.ServeAsync("init", "--backup-url", lost.Archive(), "--backup-interval", "1s"));
+        await lost.ControlAsync("user", "issue", "app", "--prefix", "a", "--output", lost["app"]);
+        await lost.ControlAsync("user", "issue", "kept", "--prefix", "a", "--output", lost["kept"]);
+        await lost.ControlAsync("put", "a", "1");
+        File.Copy(removed["pki/root.crt"], lost["root.crt"]);
+        File.Copy(removed["pki/root.key"], lost["root.key"]);
+        string id = (await lost.ControlAsync("member", "list")).Split('\n').Single(static line => line.Contains(", n2,", StringComparison.Ordinal)).Split(',')[0];
+        await Eventually.TrueAsync("n2 is removed", async _ => (await lost.TryControlAsync("member", "remove", id)).ExitCode == 0);
+        await removed.Member!.EndsAsync();
+        await lost.ControlAsync("user", "revoke", "app");
+        await lost.Member!.StopAsync();
+
+        Directory.Delete(removed["data/member"], recursive: true);
+        await removed.ServeAsync("init", "--restore", "2");
+        Task<ToolResult> GetAsync(string files) => removed.TryControlAsync("--cert", lost[$"{files}.crt"], "--key", lost[$"{files}.key"], "--command-timeout", "3s", "get", "a");
+        Assert.Equal("a\n1\n", (await GetAsync("kept/tls")).Output);
+        Assert.Contains("revoked certificate", (await GetAsync("app/tls")).Errors);
+        Assert.Contains("revoked certificate", (await GetAsync("root")).Errors);
     }
 
     [Fact]
