@@ -76,7 +76,7 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
             return Refuse(join, AuditLog.Failed, "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out", isTransient: false);
         try
         {
-            ClusterRecord record = await member.Machines.AdmitAsync(request, () => Audit?.RecordBeforeAsync(join) ?? Task.CompletedTask, cancellation);
+            ClusterRecord record = await member.Machines.AdmitAsync(request, () => AnnounceAsync(join), cancellation);
             Audit?.Record(join with { Name = record.Machines.First(admitted => admitted.PeerUrl == request.Machine.PeerUrl).Name });
             ByteString keys = ByteString.CopyFrom(await File.ReadAllBytesAsync(machine.Files[MachineLayout.ArchiveKeys], cancellation));
             return new JoinResponse { Record = record, ArchiveKeys = keys, ClusterId = member.Status.ClusterId, Settings = { settings } };
@@ -88,6 +88,12 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
             string failed = AuditLog.ChangesNothing(refusal.Error) ? AuditLog.Failed : AuditLog.Unknown;
             return Refuse(join, isFinal ? AuditLog.Denied : failed, refusal.Message, isTransient: !isFinal);
         }
+    }
+
+    private async Task AnnounceAsync(AuditedAction join)
+    {
+        if (Audit is { } audit && await audit.RecordBeforeAsync(join) is { } refusal)
+            throw refusal.ToException();
     }
 
     private JoinResponse Refuse(AuditedAction join, string outcome, string reason, bool isTransient)

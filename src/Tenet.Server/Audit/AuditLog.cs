@@ -115,12 +115,9 @@ internal sealed class AuditLog : IDisposable
     public void Record(AuditedAction action, string outcome, string error) => Write(LineOf(action, outcome, error), isRefusal: true);
 
     /// <summary>In strict mode, completes when the line that announces the action has been written.</summary>
-    /// <exception cref="RefusalException">It cannot be written, so the action must not run.</exception>
-    public async Task RecordBeforeAsync(AuditedAction action)
-    {
-        if (Options.IsStrict && !await WriteAsync(LineOf(action, "pending", error: null)))
-            throw LimitErrors.NotAudited.ToException();
-    }
+    /// <returns>The refusal if it cannot be written; null if the action may run.</returns>
+    public async Task<EtcdError?> RecordBeforeAsync(AuditedAction action) =>
+        Options.IsStrict && !await WriteAsync(LineOf(action, "pending", error: null)) ? LimitErrors.NotAudited : null;
 
     /// <summary>Queues a line, or counts it as lost. It never waits.</summary>
     /// <param name="line">With its line end.</param>
