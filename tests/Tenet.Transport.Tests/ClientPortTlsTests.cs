@@ -245,7 +245,8 @@ public sealed class ClientPortTlsTests
             Pair pair = new(await DialAsync(new Uri($"https://{listener.LocalEndpoint}")), new Wire(await listener.AcceptSocketAsync(), pieceMax));
             Trust trust = new(new TrustFiles(tls.Server.CertFile, tls.Server.KeyFile, ""), static _ => { });
             using ServerContext context = new(trust.Current, version, suites: null, asksForCertificate: false);
-            await Task.WhenAll(pair.Server.AcceptAsync(context, CancellationToken.None), pair.Client.AuthenticateAsClientAsync(Options(version))).WaitAsync(TlsFixture.MaxWait);
+            Task accepting = pair.Server.AcceptAsync(context, static _ => CertificateAlert.None, CancellationToken.None);
+            await Task.WhenAll(accepting, pair.Client.AuthenticateAsClientAsync(Options(version))).WaitAsync(TlsFixture.MaxWait);
             return pair;
         }
 
