@@ -72,8 +72,16 @@ internal sealed class Machine : IMachine
 
     public bool WasRemoved => _attached?.Failure is { IsCompletedSuccessfully: true, Result: MemberRemovedException.Line };
 
+    /// <exception cref="MemberStartException">Old data was moved back. With the new record, it would supersede its own peers.</exception>
     public void Attach(Member member)
     {
+        if (!member.Addresses.IsAlone && !_member.ForceNewCluster && IsReplaced(member))
+        {
+            throw new MemberStartException(
+                $"{_member.MemberDirectory} is from before a restore or a take-over that this machine was part of. Move it away, and run 'tenet join'. "
+                + "To go on with this data instead, stop all other machines, and start once with force-new-cluster");
+        }
+
         member.Findings.Add(News);
         _attached = member;
     }
@@ -111,6 +119,10 @@ internal sealed class Machine : IMachine
     /// <summary>The peer URLs of the record's other machines.</summary>
     public IEnumerable<Uri> OthersIn(ClusterRecord record) =>
         record.Machines.Select(static machine => machine.PeerUrl).Except(_member.AdvertisePeerUrls).Select(static url => new Uri(url));
+
+    /// <summary>Data that has gone on alone has got the mark by now.</summary>
+    private bool IsReplaced(Member member) =>
+        Files.Record?.Successions.Any(succession => succession.ReplacedClusterId == member.Status.ClusterId) == true && Files.Mark?.ClusterId != member.Status.ClusterId;
 
     /// <summary>They never go back, also while the member restarts to heal.</summary>
     private RevokedCertificates? NewestRevocations()

@@ -3,8 +3,10 @@ using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
 using Tenet.Server.Audit;
+using Tenet.Server.Pki;
 
 namespace Tenet.App.Machines;
 
@@ -131,14 +133,24 @@ internal sealed class MachineKeeper : IAsyncDisposable
 
     private async Task KeepCertificatesAsync()
     {
-        if (!_machine.Files.Compared.IsCompleted && _machine.Connected is not null)
+        if (!_machine.Files.Compared.IsCompleted && _machine.Connected is { } member)
         {
+            NoteForcing(member);
             await _verdicts.AskAllAsync();
             _machine.Files.NoteCompared();
         }
 
         if (!Ended.IsCompleted)
             await _certificates.StepAsync();
+    }
+
+    /// <summary>The machines that <c>force-new-cluster</c> has dropped may come back with a quorum of their own, as after a restore.</summary>
+    private void NoteForcing(Member member)
+    {
+        if (!_machine.Options.Member.ForceNewCluster || !member.Addresses.IsAlone || _machine.Record is not { Machines.Count: > 1 } record)
+            return;
+        RecordedSuccession succession = new() { ClusterId = _machine.Process, TimeMillis = _clock.GetUtcNow().ToUnixTimeMilliseconds() };
+        _machine.Keep(new ClusterRecord(Successions.After(record, _machine.Entry(record.Ca), succession)) { Tokens = { record.Tokens } });
     }
 
     /// <summary>Once for each start. So an operator can also run <c>member update</c> first and restart afterwards, as with etcd.</summary>

@@ -97,7 +97,13 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         if (earlier?.Machines.Any(machine => machine.HasKey(Machine.Identity().Key)) == false)
             DropKeys();
         RecordedCa ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now);
-        RecordedSuccession succession = new() { ClusterId = mark.ClusterId, TimeMillis = now.ToUnixTimeMilliseconds(), ContinuesArchive = restore is { IsFromArchive: true } };
+        RecordedSuccession succession = new()
+        {
+            ClusterId = mark.ClusterId,
+            TimeMillis = now.ToUnixTimeMilliseconds(),
+            ReplacedClusterId = Machine.Files.Mark is { } former && former.ClusterId != mark.ClusterId ? former.ClusterId : 0,
+            ContinuesArchive = restore is { IsFromArchive: true },
+        };
         ClusterRecord record = earlier is null
             ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Machines = { Machine.Entry(ca) }, Quotas = { original?.Quotas ?? [] } }
             : Successions.After(earlier, Machine.Entry(ca), succession);

@@ -111,6 +111,7 @@ internal sealed class TakeOver
         {
             ClusterId = cluster,
             TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            ReplacedClusterId = machine.Files.Mark?.ClusterId ?? 0,
             StandbyKey = own.Key,
             WasAtItsAddress = record.MachineWith(own.Key, own.Name) is { } recorded && OwnAddress.IsOwn(EtcdUrl.Parse(recorded.PeerUrl).Host),
         };

@@ -13,6 +13,8 @@ internal sealed class MemberAddresses(LocalMember member, EngineState state, IPe
     /// <summary>A learner never campaigns, so it goes on naming a leader that is lost.</summary>
     public bool HasLeader => state.IsLeader || peers.ConnectedSince(state.Lead.Value) is not null;
 
+    public bool IsAlone => members.Current.Members.Count <= 1;
+
     /// <summary>Since when the member of this name has been connected; null if it is not.</summary>
     public long? ConnectedSince(string name) => Named(name) is { } listed ? peers.ConnectedSince(listed.Id) : null;
 

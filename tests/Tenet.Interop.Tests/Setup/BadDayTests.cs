@@ -93,6 +93,9 @@ public sealed class BadDayTests
             await using Installed third = new("n3");
             await third.RefusesAsync("Take that line out", "join", old);
             await File.WriteAllTextAsync(first["tenet.yaml"], settings);
+            await first.ControlAsync("token", "list");
+            Assert.Equal(1, await second.Start("join", old).EndsAsync());
+            Assert.Contains("force-new-cluster has taken over", second.Member.Log);
         }
 
         string token = await first.ControlAsync("token", "create");

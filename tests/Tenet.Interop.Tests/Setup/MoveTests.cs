@@ -75,6 +75,38 @@ public sealed class MoveTests
         Assert.Contains("the cluster was restored without this machine", lost.Member.Log);
         Assert.DoesNotContain("ready to serve client requests", lost.Member.Log);
         await restored.ControlAsync("put", "a", "1");
+
+        // The operator overrules that, and the unwanted machine boots without its data.
+        await restored.Member!.StopAsync();
+        Directory.Delete(restored["data/member"], recursive: true);
+        RunningProgram empty = restored.Start("init");
+        await Eventually.TrueAsync("it waits", () => empty.Log.Contains("no member has its data", StringComparison.Ordinal));
+        File.Delete(lost["pki/superseded"]);
+        await lost.ServeAsync("init", "--peer", $"127.0.0.1:{restored.Port + 1}");
+    }
+
+    [Fact]
+    public async Task Data_from_before_a_restore_goes_on_only_by_force_and_its_peer_then_stops()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await second.ServeAsync("join", await first.ServeAsync("init"));
+        await ShowsAsync(first, "members: n1, n2", "ca", "status");
+        await first.ControlAsync("snapshot", "save", first["saved.db"]);
+        await first.ControlAsync("put", "later", "1");
+        await Task.WhenAll(first.Member!.StopAsync(), second.Member!.StopAsync());
+        Directory.Move(first["data/member"], first["data/before"]);
+        await first.ServeAsync("init", "--snapshot", first["saved.db"]);
+        await first.Member.StopAsync();
+        Directory.Delete(first["data/member"], recursive: true);
+        Directory.Move(first["data/before"], first["data/member"]);
+
+        Assert.Equal(1, await first.Start("init").EndsAsync());
+        Assert.Contains("start once with force-new-cluster", first.Member.Log);
+        await File.AppendAllTextAsync(first["tenet.yaml"], "force-new-cluster: true\n");
+        await first.ServeAsync("init");
+        Assert.Equal("1", await first.ControlAsync("get", "later", "--print-value-only"));
+        Assert.Equal(1, await second.Start("init").EndsAsync());
     }
 
     [Fact]

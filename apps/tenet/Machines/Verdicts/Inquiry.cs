@@ -59,8 +59,9 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
         if (dispute.IsOursLater)
             return dispute with { Testimonies = [.. (await AskAsync([dispute.Source!.Url], _ => dispute.Ours)).Select(static one => one.Source!.Response.Testimony)] };
         Testimony mine = machine.Witness.About(dispute.Theirs!, own);
+        Testimony earlier = machine.News.Refuted.All.GetValueOrDefault(dispute.Theirs!.Succession.ClusterId);
         Dispute[] met = await AskAsync(own.Machines.Select(static other => other.PeerUrl).Except([machine.PeerUrl]), _ => dispute.Theirs);
-        return dispute with { Testimonies = [mine, .. met.Where(IsPeer).Select(static one => one.Source!.Response.Testimony)] };
+        return dispute with { Testimonies = [mine, earlier, .. met.Where(IsPeer).Select(static one => one.Source!.Response.Testimony)] };
     }
 
     private async Task<Dispute[]> AskAsync(IEnumerable<string> urls, Func<string, Claim?> claimFor) =>

@@ -15,6 +15,9 @@ internal sealed class News(TimeProvider clock) : IFindingRules
     /// <summary>The claims that peers have asked about, by their clusters.</summary>
     public Recent<ulong, Claim> Claims { get; } = new(clock, SomeRounds);
 
+    /// <summary>The clusters whose claims were refuted. That holds also when the witness misses a later round.</summary>
+    public Recent<ulong, Testimony> Refuted { get; } = new(clock, TimeSpan.MaxValue);
+
     /// <summary>The addresses from which clones have called, with their members' names. A clone ends at once, so this lasts until a person can have seen it.</summary>
     public Recent<string, string> Clones { get; } = new(clock, TimeSpan.FromMinutes(10));
 

@@ -25,7 +25,7 @@ internal sealed record Verdict(Standing Standing, string Reason, Claim? Claim = 
     public static Verdict Removed { get; } =
         new(Standing.Removed, $"this machine was removed from its cluster, or its disk is from before a change of its keys. To bring it back, {WayBack}. 'tenet reset' deletes its keys and data");
 
-    public static Verdict Superseded(Claim? claim) => new(Standing.Superseded, $"the cluster was restored without this machine, or a standby has taken over: {WayBack}", claim);
+    public static Verdict Superseded(Claim? claim) => new(Standing.Superseded, $"the cluster was restored without this machine, or a standby or force-new-cluster has taken over: {WayBack}", claim);
 
     public static Verdict Drill(string production) => new(
         Standing.Superseded,

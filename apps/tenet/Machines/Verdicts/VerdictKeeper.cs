@@ -124,6 +124,8 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
             if (Ended.IsCompleted)
                 return;
             StoredVerdict.Write(machine.Files, Verdict.Member);
+            foreach (Dispute refuted in evidence.Disputes.Where(static dispute => !dispute.IsOursLater && dispute.Testimonies.Contains(Testimony.Refutes)))
+                machine.News.Refuted.Note(refuted.Theirs!.Succession.ClusterId, Testimony.Refutes);
             foreach (Answer rival in evidence.Disputes.Select(static dispute => dispute.Source).OfType<Answer>())
                 machine.News.Rivals.Note(rival.Url, rival.Response.Machine?.Name ?? "");
             foreach (Answer peer in evidence.Peers.Where(static peer => peer.KnowsCaller))

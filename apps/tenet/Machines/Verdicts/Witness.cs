@@ -24,7 +24,11 @@ internal sealed class Witness(Machine machine, TimeProvider clock)
 
         // The main site of a take-over may well have served. Only the standby itself can say for certain that a clone has taken over.
         if (claim.IsTakeOver && record.MachineWith(claim.Succession.StandbyKey, null) is { } standby && standby.Name != machine.Options.Member.Name)
-            return claim.Succession.WasAtItsAddress || byTime == Testimony.Allows ? Testimony.Allows : Testimony.Unknown;
+        {
+            bool hasLeft = claim.Succession.WasAtItsAddress && machine.Running?.Addresses.ConnectedSince(standby.Name) is null;
+            return hasLeft || byTime == Testimony.Allows ? Testimony.Allows : Testimony.Unknown;
+        }
+
         if (byTime == Testimony.Allows || !claim.Succession.ContinuesArchive || machine.Options.Archive is not { } archive)
             return byTime;
         Testimony byArchive = OfArchive(archive, claim);
