@@ -210,6 +210,11 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             {
                 progress.Show(CallErrors.Text(refusal));
             }
+            catch (CallException refusal) when (refusal.Message == EtcdErrors.MemberNotLearner.Message)
+            {
+                // The cluster's plan has promoted it first.
+                return;
+            }
 
             await Task.Delay(Pause, interrupted);
         }

@@ -39,7 +39,7 @@ public sealed class VerdictRuleTests
             {
                 bool Stops(Claim? theirs, Claim? ours) =>
                     VerdictRule.Of(new(Own, Verdict.Member) { Disputes = [new(theirs, ours, From("elsewhere", 1)) { Testimonies = [said] }] }) != Verdict.Member;
-                bool isOpen = said == Testimony.Unknown || (said == Testimony.Refutes && earlier?.Rank == later.Rank);
+                bool isOpen = said == Testimony.Unknown || (said == Testimony.Refutes && earlier is not null);
                 Assert.Equal(isOpen ? 0 : 1, ((bool[])[Stops(later, earlier), Stops(earlier, later)]).Count(static stops => stops));
             }
         }

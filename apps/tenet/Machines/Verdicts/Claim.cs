@@ -14,9 +14,6 @@ internal sealed record Claim(RecordedSuccession Succession, long LocalMillis)
 
     public bool IsMove => Succession.ClusterId == 0;
 
-    /// <summary>How surely a person has meant it as production. A drill is most likely made from a snapshot.</summary>
-    public int Rank => IsTakeOver ? 2 : Succession.ContinuesArchive ? 1 : 0;
-
     public static Claim Own(RecordedSuccession succession) => new(succession, succession.TimeMillis);
 
     public static Claim Received(SentClaim sent, DateTimeOffset now) => new(sent.Succession ?? new(), now.ToUnixTimeMilliseconds() - sent.AgeMillis);

@@ -28,14 +28,12 @@ internal static class VerdictRule
     /// <returns>Null if this cluster goes on.</returns>
     private static Verdict? Lost(Dispute dispute, Evidence evidence)
     {
+        // Both have served side by side. Of two that were made from a third, either may be the drill, so a person decides.
         if (IsRefuted(dispute))
-            return IsOutranked(dispute) ? Verdict.Drill(dispute.Source!.Url) : null;
+            return dispute.Theirs is null ? Verdict.Drill(dispute.Source!.Url) : null;
         bool isReplaced = !dispute.IsOursLater && (Stands(dispute, evidence) || ShowsSuccession(dispute.Source, evidence));
         return isReplaced ? Verdict.Superseded(dispute.Theirs) : null;
     }
-
-    /// <summary>Both have served side by side. The one that the other was made from goes on. Of two that were made from a third, either may be the drill.</summary>
-    private static bool IsOutranked(Dispute dispute) => dispute.Ours is { } ours && (dispute.Theirs is not { } theirs || ours.Rank < theirs.Rank);
 
     /// <summary>A cluster that serves yields only to a majority, because one machine may have been down during a drill.</summary>
     private static bool Stands(Dispute dispute, Evidence evidence)
