@@ -10,6 +10,8 @@ namespace Tenet.App.Setup;
 /// <param name="log">Tells the operator why the command waits.</param>
 internal sealed class ArchiveHandover(ArchiveObjects archive, Timelines seen, ILog log)
 {
+    public bool IsAmbiguous => seen.Newest() is null;
+
     public bool Has(ulong cluster) => seen.Find(HexId.Text(cluster)) is not null;
 
     /// <exception cref="IOException">Another command was first.</exception>

@@ -146,6 +146,8 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         await Predecessor.RequireStoppedAsync(Machine, newest, cancellation);
         if (archived is null && newest?.Ca is not null && (own is null || attempt is not null || own.Revision < newest.Revision))
             Remarks.Add("The CA and the certificates are those of the backup's moment. Repeat each later 'tenetctl user revoke', 'ca rotate' and 'ca retire'.");
+        if (archived is not null && _archive!.IsAmbiguous)
+            Remarks.Add("The archive has several clusters. The CA and the revocations are the last ones of the restored cluster: repeat those that were made in another.");
         return newest;
     }
 

@@ -25,13 +25,15 @@ internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRe
 
     public bool IsLatest => Moment is "" or "latest";
 
-    /// <summary>Makes only the database of the archive's latest state, in the data directory.</summary>
+    /// <summary>Makes only the database of the archive's latest state, beside the restored data. If that is ambiguous, it takes the end of the restored timeline.</summary>
     /// <returns>Its path.</returns>
     /// <exception cref="IOException">That state cannot be restored.</exception>
     public string BuildLatest(MemberOptions options, MemberEnvironment environment)
     {
         string database = Path.Combine(Path.GetFullPath(options.DataDirectory), SnapshotRestore.SourceDatabase);
-        new MomentResolver(Open(options, environment with { Log = NoLog.Instance }), database, NoProgress.Instance).Build(ArchiveMoment.Target(""));
+        string origin = Path.Combine(options.MemberDirectory, TimelineOrigin.FileName);
+        ArchiveRequest named = this with { Replaces = Convert.ToUInt64(TimelineOrigin.Parse(WholeFile.ReadOrEmpty(environment.Files, origin), origin).Parent, 16) };
+        new MomentResolver(named.Open(options, environment with { Log = NoLog.Instance }), database, NoProgress.Instance).Build(ArchiveMoment.Target(""));
         return database;
     }
 

@@ -112,7 +112,13 @@ public sealed class ReplacementTests
         await lost.Member!.StopAsync();
 
         Directory.Delete(removed["data/member"], recursive: true);
-        await removed.ServeAsync("init", "--restore", "2");
+
+        // A second cluster in the archive makes its latest state ambiguous.
+        string cluster = Path.GetFileName(Assert.Single(Directory.GetDirectories(lost["archive"])));
+        Directory.CreateDirectory(lost["archive/1/proof"]);
+        await File.WriteAllTextAsync(lost[$"archive/1/proof/{1:D20}-{1:D20}.r1.20260101T000000.000Z"], "");
+        await removed.ServeAsync("init", "--restore", $"{cluster}-r2");
+        Assert.Contains("The archive has several clusters", removed.Member.Log);
         Task<ToolResult> GetAsync(string files) => removed.TryControlAsync("--cert", lost[$"{files}.crt"], "--key", lost[$"{files}.key"], "--command-timeout", "3s", "get", "a");
         Assert.Equal("a\n1\n", (await GetAsync("kept/tls")).Output);
         Assert.Contains("revoked certificate", (await GetAsync("app/tls")).Errors);
