@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Tenet.App.Machines;
+using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
@@ -112,6 +113,11 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
             Founding founding = new(installation, _source.IsCopy ? new CopyRequest(restore!) : restore, log) { AssumesStopped = _source.AssumesStopped };
             await founding.RunAsync(invocation.Cancellation);
             _remarks.AddRange(founding.Remarks);
+        }
+        catch (IOException refused) when (refused.InnerException is ArchiveException or CommandException)
+        {
+            // A copy would not find that state either.
+            throw new IOException($"{refused.Message}. --restore takes a time, a revision or a point, and 'tenetutl backup list' shows what the archive has", refused);
         }
         catch (Exception refused) when (refused is IOException or CryptographicException && restore is not null && !_source.IsCopy && !refused.Message.Contains("--copy", StringComparison.Ordinal))
         {

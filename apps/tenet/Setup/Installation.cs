@@ -106,6 +106,17 @@ internal sealed class Installation : IDisposable
         RequireTls();
     }
 
+    /// <summary>A machine that joins another cluster must not bring the archive of its former one.</summary>
+    /// <param name="shared">The settings of the member that admits it.</param>
+    public void FollowArchive(IDictionary<string, string> shared)
+    {
+        string url = shared.TryGetValue("backup-url", out string? given) ? given : "";
+        if (_flags.Given().ContainsKey("backup-url") || url == _values.Text("backup-url"))
+            return;
+        Change("backup-url", url);
+        Load(_text);
+    }
+
     /// <summary>Makes the directories, lets a step fill them as the member's user, and then writes the configuration.</summary>
     public async Task WriteAsync(Func<Task> step, CancellationToken cancellation)
     {
@@ -223,20 +234,38 @@ internal sealed class Installation : IDisposable
     {
         Load(ConfigurationText.Read(ConfigurationPath));
         _former = Place;
-        _changed = _flags.Changes(_values);
+        foreach ((string name, string value) in _flags.Changes(_values))
+            Change(name, value);
         if (_changed.Count == 0)
             return;
-        Changes.AddRange(_changed.Select(setting => $"{setting.Key}: {ConfigurationWriter.Quoted(_values.Text(setting.Key))} -> {ConfigurationWriter.Quoted(setting.Value)}"));
-
-        // An older version needs the key named, and refuses it without an archive.
-        if (_changed.TryGetValue("backup-url", out string? url))
-            _changed["backup-key-file"] = url.Length == 0 ? "" : Member.ArchiveKeyFile!;
-        Load(_changed.Aggregate(_text, (text, setting) => ConfigurationEdit.Set(ConfigurationPath, text, setting.Key, setting.Value)));
+        Load(_text);
+        if (Moves)
+            RequireOwnAddress();
         if (Moves || _changed.ContainsKey("advertise-client-urls"))
             RequireTls();
         Place.RequireMovedFrom(_former, getsData);
         if (HasLog && _changed.ContainsKey("name"))
             RequireFreeName();
+    }
+
+    private void Change(string name, string value)
+    {
+        Changes.Add($"{name}: {ConfigurationWriter.Quoted(_values.Text(name))} -> {ConfigurationWriter.Quoted(value)}");
+        _changed[name] = value;
+        _text = ConfigurationEdit.Set(ConfigurationPath, _text, name, value);
+
+        // An older version needs the key named, and refuses it without an archive.
+        if (name == "backup-url")
+            _text = ConfigurationEdit.Set(ConfigurationPath, _text, "backup-key-file", value.Length == 0 ? "" : Member.ArchiveKeyFile!);
+    }
+
+    /// <summary>Machines may swap addresses, and NAT may hide one. Both together are a typing error.</summary>
+    private void RequireOwnAddress()
+    {
+        if (Machine.Files.Record?.Machines.FirstOrDefault(other => other.PeerUrl == Machine.PeerUrl && other.Name != _former!.Member.Name) is not { } holder)
+            return;
+        if (!OwnAddress.IsOwn(EtcdUrl.Parse(Machine.PeerUrl).Host))
+            throw new IOException($"nothing was changed, because {Machine.PeerUrl} is the address of {holder.Name}, and not of this machine. Check --host");
     }
 
     /// <summary>The cluster knows a machine by its name or by its peer URL, so one of them must stay.</summary>

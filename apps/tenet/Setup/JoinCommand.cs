@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Tenet.App.Machines;
 using Tenet.CommandLine;
 using Tenet.Foundation.Net;
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Pki;
 using Tenet.Server.Plans;
@@ -101,6 +102,8 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         if (files.Record is { } own && !own.Ca.EarlierPins.Append(own.Ca.Pin).Intersect([token.Pin, .. admitted.Record.Ca.EarlierPins]).Any())
             throw new IOException($"this machine was set up for another cluster, whose key is never overwritten. Move {_setup.Directory} away");
         installation.Draft(admitted.Settings, admitted.Record.Machines.First(machine => machine.PeerUrl == request.Machine.PeerUrl).Name);
+        if (files.Text(MachineLayout.Mark)?.Split(' ')[0] != HexId.Text(admitted.ClusterId))
+            installation.FollowArchive(admitted.Settings);
         ArchiveAccess.Require(installation.Machine.Options.Archive, cancellation);
 
         files = installation.Machine.Files;

@@ -117,12 +117,25 @@ public sealed class ReplacementTests
         string cluster = Path.GetFileName(Assert.Single(Directory.GetDirectories(lost["archive"])));
         Directory.CreateDirectory(lost["archive/1/proof"]);
         await File.WriteAllTextAsync(lost[$"archive/1/proof/{1:D20}-{1:D20}.r1.20260101T000000.000Z"], "");
-        await removed.ServeAsync("init", "--restore", $"{cluster}-r2");
+        await removed.ServeAsync("init", "--restore", $"{cluster}-r2-untimed");
         Assert.Contains("The archive has several clusters", removed.Member.Log);
         Task<ToolResult> GetAsync(string files) => removed.TryControlAsync("--cert", lost[$"{files}.crt"], "--key", lost[$"{files}.key"], "--command-timeout", "3s", "get", "a");
         Assert.Equal("a\n1\n", (await GetAsync("kept/tls")).Output);
         Assert.Contains("revoked certificate", (await GetAsync("app/tls")).Errors);
         Assert.Contains("revoked certificate", (await GetAsync("root")).Errors);
+    }
+
+    [Fact]
+    public async Task An_old_machine_does_not_bring_its_archive_into_a_cluster_from_a_snapshot()
+    {
+        await using Installed old = new("n1");
+        await using Installed next = new("n2");
+        await old.ServeAsync("init", "--backup-url", old.Archive());
+        await old.ControlAsync("snapshot", "save", old["saved.db"]);
+        await old.Member!.StopAsync();
+        Directory.Delete(old["data/member"], recursive: true);
+        await old.ServeAsync("join", await next.ServeAsync("init", "--snapshot", old["saved.db"], "--backup-key-file", old["pki/backup.keys"]));
+        Assert.Contains("no archive is configured", (await old.TryControlAsync("backup", "status")).Errors);
     }
 
     [Fact]
