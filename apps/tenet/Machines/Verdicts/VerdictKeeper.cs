@@ -67,7 +67,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
 
     public Task AskAbsentAsync() => AskAsync(own => machine.Connected is null ? All(own) : Unsettled(own), [], Verdict.Member);
 
-    public Task AskFormerAsync() => AskAsync(Former, [], Verdict.Member);
+    public Task AskFormerAsync() => machine.Running is null ? Task.CompletedTask : AskAsync(Former, [], Verdict.Member);
 
     public Task AskCallersAsync() => AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Claims.All.Values], Verdict.Member);
 
@@ -124,6 +124,8 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
             if (Ended.IsCompleted)
                 return;
             StoredVerdict.Write(machine.Files, Verdict.Member);
+            foreach (Dispute refuted in evidence.Disputes.Where(static dispute => !dispute.IsOursLater && dispute.Testimonies.Contains(Testimony.Refutes)))
+                machine.News.Refuted.Note(refuted.Theirs!.Succession.ClusterId, Testimony.Refutes);
             foreach (Answer rival in evidence.Disputes.Select(static dispute => dispute.Source).OfType<Answer>())
                 machine.News.Rivals.Note(rival.Url, rival.Response.Machine?.Name ?? "");
             foreach (Answer peer in evidence.Peers.Where(static peer => peer.KnowsCaller))
