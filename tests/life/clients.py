@@ -134,7 +134,9 @@ class Application:
         """A write to a copy or a fork, or one that a restore takes back."""
         key = f"/{self.USER}/at-{machine}-{next(self.numbers)}"
         self.foreign.add(key)
-        return Files.root_of(machine).put(machine, key)
+        files = Files.root_of(machine)
+        files.trust_anybody()
+        return files.put(machine, key)
 
     def before(self, moment):
         return {key: at for key, at in self.acknowledged.copy().items() if at <= moment}

@@ -9,7 +9,7 @@ import time
 
 from clients import Application, Files
 from hosts import CLIENT_PORT, DISK, PEER_PORT, Machine, eventually, say
-from lab import ROOT, Failed, throughout
+from lab import ROOT, Failed, attempt, throughout
 from model import AUDIT_LOG, Fork
 
 OPERATIONS = []
@@ -199,7 +199,7 @@ class Operator:
         did("boot the old disk of a moved machine", f"{machine} as {old}")
         old.renumber(number)
         old.start()
-        old.await_exit(1, "clone")
+        self.await_verdict([old], "clone", may_serve=True)
         old.scrap()
 
     @operation(2, lambda cluster: len(cluster.members) > 1)
@@ -220,9 +220,8 @@ class Operator:
         original, clone, claims_move = self.dice.choice(self.cluster.members), Machine(self.network), self.chance(0.3)
         did("clone, with init --host" if claims_move else "clone", f"{original} as {clone} at {clone.ip}")
         clone.copy_disk_of(original)
-        for command in (["init", f"--host={clone.ip}"] * claims_move, []):
-            clone.start(*command)
-            clone.await_exit(1, "clone")
+        clone.start(*["init", f"--host={clone.ip}"] * claims_move)
+        self.await_verdict([clone], "clone", may_serve=False)
         machine = self.voter()
         self.cluster.expect("status names the clone's address", lambda: re.search(rf"{re.escape(clone.ip)}\b", machine.run("tenetctl", "status")[1]))
         clone.scrap()
@@ -349,7 +348,7 @@ class Operator:
         self.set_up(stray, "init", source, self.cluster.kept_keys(stray))
         self.application.require_data(stray, moment)
         self.application.write_elsewhere(stray)
-        self.leave(Fork("a drill", [stray], {member.ip for member in self.cluster.members}))
+        self.leave("a drill", [stray], is_drill=True)
 
     # Disasters
 
@@ -396,7 +395,7 @@ class Operator:
         for machine in machines[1:]:
             self.admit(machine, "join")
         if old:
-            self.leave(Fork(f"machines that were {how} at a restore", old, None))
+            self.leave(f"machines that were {how} at a restore", old)
 
     @operation(2, lambda cluster: cluster.archive and not any(voter.is_set_as_standby for voter in cluster.voters))
     def restore_in_place(self):
@@ -433,7 +432,7 @@ class Operator:
         assert promised > lost_at - 15, f"the standby was {lost_at - promised:.0f} s behind"
         self.application.may_lose_after(promised)
         cluster.begin(standby)
-        self.leave(Fork(f"machines that were {how} at a take-over", old, None))
+        self.leave(f"machines that were {how} at a take-over", old)
 
     def await_standby(self):
         """It refuses to take over while the main site answers."""
@@ -450,10 +449,11 @@ class Operator:
         clone.succeed("tenet", "take-over", "--no-start")
         self.set_up(clone, "init", f"--host={clone.ip}")
         self.application.write_elsewhere(clone)
-        self.leave(Fork("a clone that has taken over", [clone], {member.ip for member in self.cluster.members}))
+        self.leave("a clone that has taken over", [clone], is_drill=True)
 
-    def leave(self, fork):
-        """It returns now, or after other operations."""
+    def leave(self, kind, machines, is_drill=False):
+        """They return now, or after other operations."""
+        fork = Fork(kind, machines, is_drill, {member.ip for member in self.cluster.members}, self.cluster.witnesses())
         self.cluster.forks.append(fork)
         if self.chance():
             self.cluster.check()
@@ -464,31 +464,52 @@ class Operator:
         cluster = self.cluster
         fork = fork or self.dice.choice(cluster.forks)
         cluster.forks.remove(fork)
-        machines = self.shuffled(fork.machines)
-        if fork.partners and fork.partners.isdisjoint(member.ip for member in cluster.members):
+        machines, were_off = self.shuffled(fork.machines), not fork.machines[0].runs
+        if fork.is_drill and fork.addresses.isdisjoint(member.ip for member in cluster.members):
             say(f"  {machines} and production know no address of each other")
-            for machine in machines:
-                machine.scrap()
+            machines[0].scrap()
             return
-        restarts = self.chance(0.3) or not machines[0].runs
+        restarts = self.chance(0.3) or were_off
         did(f"return of {fork.kind}, {'restarted' if restarts else 'running'}", machines)
-        cluster.has_forked_archive |= not fork.partners
         if restarts:
             cluster.crash(*machines)
         for machine in machines:
             machine.plug()
             if restarts:
                 machine.start()
-        cluster.expect(f"{machines} stop", lambda: not any(machine.runs for machine in machines), seconds=30)
-        # The verdict is stored, so it holds without the other cluster too.
+        if fork.is_drill:
+            self.await_end_of_drill(fork)
+            return
+        cluster.has_forked_archive |= not were_off
+        self.await_verdict(machines, "superseded", may_serve=not were_off)
+        cluster.former += machines
+
+    def await_end_of_drill(self, fork):
+        cluster, (stray,) = self.cluster, fork.machines
+        # Without a member that served during the drill, the manual promises only a finding.
+        has_witness = not fork.witnesses.isdisjoint(cluster.witnesses())
+        if not has_witness:
+            throughout("production goes on", lambda: cluster.require_running() or True, 15)
+        if has_witness or not stray.runs:
+            self.await_verdict([stray], "superseded", may_serve=True)
+        else:
+            did("undecided, because no witness of the drill is left", stray)
+            cluster.expect("status reports the second cluster", lambda: "second-cluster" in cluster.voters[0].run("tenetctl", "status", "-w", "json")[1])
+        stray.scrap()
+
+    def await_verdict(self, machines, verdict, may_serve):
+        def have_stopped():
+            running = [machine for machine in machines if machine.runs]
+            for machine in [] if may_serve else running:
+                assert not attempt(lambda: self.application.write_elsewhere(machine)), f"{machine} has taken a write"
+            return not running
+        self.cluster.expect(f"{machines} stop", have_stopped, seconds=30)
+
+        # The verdict is stored, so it holds without production too.
         self.network.cut_off(*machines)
         for machine in machines:
-            machine.await_exit(1, "superseded")
+            machine.await_exit(1, verdict)
             machine.start()
         for machine in machines:
-            machine.await_exit(1, "superseded")
+            machine.await_exit(1, verdict)
             machine.plug()
-            if fork.partners:
-                machine.scrap()
-            else:
-                cluster.former.append(machine)
