@@ -1,6 +1,5 @@
 using System.Text;
 using Tenet.Interop.Tests.Findings;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Setup;
 
