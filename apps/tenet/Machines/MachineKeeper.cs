@@ -54,7 +54,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
         await keeper.TryAsync(Certificates, () => Task.Run(machine.Certificates.FinishKeyChange));
         await keeper.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
         await keeper.TryAsync(Certificates, keeper._certificates.StepAsync);
-        machine.Plan.MayServe = keeper._verdicts.ListenAsync();
+        machine.Plan.Listen = keeper._verdicts.ListenAsync;
         keeper._running = keeper.RunAsync();
         return keeper;
     }

@@ -13,7 +13,7 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
 {
     public bool RequiresAuthentication => OsFileSystem.Instance.FileExists(Path.Combine(options.DataDirectory, FoundingFiles.TokenName));
 
-    public Task MayServe { get; set; } = Task.CompletedTask;
+    public Func<Task> Listen { get; set; } = static () => Task.CompletedTask;
 
     public string AdviceAfterLoss => "Mount the members' disks, or run 'tenet init --restore=latest' on one machine";
 
@@ -21,6 +21,8 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
 
     public string AdviceToRestore(string snapshot) =>
         $"run `tenet init --dir {SalvageAdvice.Word(Path.GetFullPath(files[".."]))} --snapshot {snapshot}`";
+
+    public Task BeforeServingAsync() => Listen();
 
     public Task<ClusterPlan> ReadAsync(CancellationToken cancellation)
     {

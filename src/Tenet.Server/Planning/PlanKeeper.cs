@@ -35,7 +35,7 @@ internal sealed class PlanKeeper(
         try
         {
             await published;
-            await _source.MayServe;
+            await _source.BeforeServingAsync();
             while (!state.Stopping)
             {
                 ClusterView before = data.Members.Current;

@@ -7,7 +7,8 @@ public sealed class FindingsPageTests
 {
     private static readonly string Page = Read("docs/operations/status.md");
 
-    private static readonly string Rules = string.Concat(Directory.EnumerateFiles(Path.Combine(SourceTree.Root, "src"), "*.cs", SearchOption.AllDirectories)
+    private static readonly string Rules = string.Concat(((string[])["src", "apps/tenet"])
+        .SelectMany(static folder => Directory.EnumerateFiles(Path.Combine(SourceTree.Root, folder), "*.cs", SearchOption.AllDirectories))
         .Select(File.ReadAllText).Where(static code => code.Contains("Finding.Of(", StringComparison.Ordinal)));
 
     /// <summary>Each with its reason.</summary>

@@ -17,9 +17,6 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     /// <summary>A successor calls each second.</summary>
     private static readonly TimeSpan ListeningTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>A caller is called back, and the peers are heard, within this time.</summary>
-    private static readonly TimeSpan HearingTime = TimeSpan.FromSeconds(6);
-
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource<Verdict> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -27,6 +24,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     private readonly ConcurrentDictionary<string, bool> _ownUrls = new();
 
     private readonly Recent<string, bool> _askedLately = new(clock, TimeSpan.FromMinutes(1));
+    private readonly bool _wasOff = machine.Witness.Served.HasEndedBefore(clock.GetUtcNow() - ListeningTime);
     private HashSet<(string Url, long? ConnectedSince)> _connections = [];
     private bool _hasServingPeer;
 
@@ -56,11 +54,12 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     /// </summary>
     public async Task ListenAsync()
     {
-        if (_hasServingPeer || !machine.Witness.Served.HasEndedBefore(clock.GetUtcNow() - ListeningTime))
+        if (_hasServingPeer || !_wasOff)
             return;
         await Task.Delay(ListeningTime, clock, cancellation);
-        if (machine.News.Addresses.All.Count > 0 || machine.News.MovedTo is not null || Ended.IsCompleted)
-            await Task.Delay(HearingTime, clock, cancellation);
+        await AskCallersAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Ended.IsCompleted)
+            throw new OperationCanceledException();
     }
 
     public Task AskAllAsync() => AskAsync(All, [], Verdict.Member);

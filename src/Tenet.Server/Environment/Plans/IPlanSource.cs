@@ -9,9 +9,6 @@ internal interface IPlanSource
     /// <summary>True if no client may be served while authentication is off.</summary>
     bool RequiresAuthentication { get; }
 
-    /// <summary>No client is served before this completes.</summary>
-    Task MayServe => Task.CompletedTask;
-
     /// <summary>What a person can do when the cluster is lost: how to restore it, and how to begin anew.</summary>
     string AdviceAfterLoss { get; }
 
@@ -20,6 +17,9 @@ internal interface IPlanSource
 
     /// <summary>How a person makes the cluster from a snapshot, whose path is quoted for a shell; null if <c>tenetutl</c> does that.</summary>
     string? AdviceToRestore(string snapshot) => null;
+
+    /// <summary>Is called when the member has its quorum. No client is served before it completes.</summary>
+    Task BeforeServingAsync() => Task.CompletedTask;
 
     /// <summary>Gets the plan as it is now. The leader and an empty member ask every second, and a member asks when it stops.</summary>
     Task<ClusterPlan> ReadAsync(CancellationToken cancellation);

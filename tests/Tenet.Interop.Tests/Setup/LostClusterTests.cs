@@ -4,7 +4,7 @@ using Tenet.Interop.Tests.Shipped.Runtime;
 namespace Tenet.Interop.Tests.Setup;
 
 [Trait("Run", "Long")]
-public sealed class ReplacementTests
+public sealed class LostClusterTests
 {
     [Theory]
     [InlineData(false)]
