@@ -201,7 +201,7 @@ public sealed class RefusalTests
         using TestMember member = TestMember.Started();
         string[] paths = [.. ServiceMethods.Of(member.Member).Select(method => method.Path).Order(StringComparer.Ordinal)];
         Assert.Equal(paths.Distinct(), paths);
-        Assert.Equal(69, paths.Length);
+        Assert.Equal(71, paths.Length);
     }
 
     [Fact]

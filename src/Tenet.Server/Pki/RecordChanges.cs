@@ -72,7 +72,7 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
                 return next;
             if (requireKept is not null)
             {
-                RequireRoom(newest, next);
+                RequireSpace(newest, next);
                 await requireKept(next, cancellation);
             }
 
@@ -86,7 +86,7 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
         throw PkiErrors.RecordBusy.ToException();
     }
 
-    private static void RequireRoom(ClusterRecord record, ClusterRecord next)
+    private static void RequireSpace(ClusterRecord record, ClusterRecord next)
     {
         if (next.CalculateSize() > Math.Max(BytesMax, record.CalculateSize()))
             throw PkiErrors.RecordFull.ToException();

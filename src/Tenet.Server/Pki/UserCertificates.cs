@@ -47,7 +47,7 @@ internal static class UserCertificates
         }
     }
 
-    /// <summary>Revokes the files of the users that are deleted, and forgets what is no longer needed.</summary>
+    /// <summary>Revokes the files of the users that are deleted, and drops their entries.</summary>
     public static void Tidy(ClusterRecord record, Func<string, bool> exists, DateTimeOffset now)
     {
         IEnumerable<string> holding = record.Holders.Where(static holder => holder.Certificates.Count > 0).Select(static holder => holder.User);

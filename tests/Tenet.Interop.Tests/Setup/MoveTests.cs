@@ -43,6 +43,7 @@ public sealed class MoveTests
         await original.Member!.StopAsync();
         Assert.Equal(0, (await Tool.RunAsync("cp", ["-a", original["."], clone["."]])).ExitCode);
         File.WriteAllText(clone["tenet.yaml"], File.ReadAllText(clone["tenet.yaml"]).Replace(Path.GetDirectoryName(original["pki"])!, Path.GetDirectoryName(clone["pki"]), StringComparison.Ordinal));
+        Assert.Equal(0, (await clone.SetUpAsync("init")).ExitCode);
         await original.ServeAsync("init");
 
         await IsKeptOutAsync(clone.Start("init"), original);

@@ -57,7 +57,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
         if (_hasServingPeer || !_wasOff)
             return;
         await Task.Delay(ListeningTime, clock, cancellation);
-        await AskCallersAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(AskAllAsync(), AskCallersAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Ended.IsCompleted)
             throw new OperationCanceledException();
     }
