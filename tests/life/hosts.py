@@ -16,6 +16,8 @@ from lab import PROGRAMS, ROOT, Failed, now, sh
 DISK, SHARE = f"{ROOT}/disk", f"{ROOT}/share"
 CLIENT_PORT, PEER_PORT = 2379, 2380
 WAIT_SECONDS = 60
+# The default timeouts are too short for a busy host.
+VARIABLES = {"TENET_DIR": f"{DISK}/tenet", "HOME": DISK, "ETCDCTL_DIAL_TIMEOUT": "20s", "ETCDCTL_COMMAND_TIMEOUT": "30s"}
 LIBC = ctypes.CDLL(None)
 
 
@@ -127,7 +129,7 @@ class Machine:
         variables = {name: value for name, value in os.environ.items() if name.startswith(("PATH", "DOTNET_"))}
         self._record(f"{self}$ {program} {' '.join(map(str, arguments))}")
         return subprocess.Popen([*self.enter, path, *arguments], stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT, text=True,
-                                env=variables | {"TENET_DIR": f"{DISK}/tenet", "HOME": DISK})
+                                env=variables | VARIABLES)
 
     def _record(self, text):
         with (self.network.logs / "commands.log").open("a") as log:

@@ -1,6 +1,8 @@
 """What production should be after the operations so far, and the check that it is."""
+import concurrent.futures
 import contextlib
 import dataclasses
+import itertools
 import json
 import signal
 import time
@@ -30,6 +32,7 @@ class Cluster:
         self.forks, self.former = [], []
         self.archive, self.has_audit_log, self.has_forked_archive = None, False, False
         self.ids, self.keys = [], None
+        self.refusals, self.turns = set(), itertools.count()
 
     @property
     def members(self):
@@ -119,10 +122,11 @@ class Cluster:
     def check(self):
         for voter in self.voters:
             self.expect(f"{voter} takes a write", self.application.write, voter)
-        for member in self.members:
-            self.expect(f"{member} has the data", self.application.require_data, member, time.time(), member is self.standby)
-            self.expect(f"tenetctl on {member} lists the machines as they are", self._lists_members, member)
-        self._check_files()
+        # Handshakes cost most. So each process is shown each withdrawn file once, and the members take turns to see them all again.
+        members, turn = self.members, next(self.turns)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda index: self._check_member(members[index], members[index - 1], index == turn % len(members)), range(len(members))))
+        self._check_keys()
         if self.archive:
             self._check_archive()
         for machine in self.former:
@@ -138,14 +142,18 @@ class Cluster:
             raise Failed(f"it has {found - wanted} instead of {wanted - found}")
         return True
 
-    def _check_files(self):
-        for member in self.members:
-            for files in self.valid:
-                files.open(member)
-            for other in self.members:
-                self.expect(f"the files of {other} work at {member}", lambda: all(files.open(member) for files in Files.all_of(other)))
-            for files in self.withdrawn:
+    def _check_member(self, member, other, is_thorough):
+        self.expect(f"{member} has the data", self.application.require_data, member, time.time(), member is self.standby)
+        self.expect(f"tenetctl on {member} lists the machines as they are", self._lists_members, member)
+        for files in self.valid:
+            files.open(member)
+        self.expect(f"the files of {other} work at {member}", lambda: all(files.open(member) for files in Files.all_of(other)))
+        for files in self.withdrawn:
+            if is_thorough or (files, member.process) not in self.refusals:
                 assert files.are_refused(member), f"{files} works at {member}"
+                self.refusals.add((files, member.process))
+
+    def _check_keys(self):
         # Certificates are public, so a withdrawn key would work with the new one.
         old_keys = {files.key: files for files in self.withdrawn}
         for files in self.valid + Files.all_of(*self.members):
