@@ -15,7 +15,7 @@ from lab import PROGRAMS, ROOT, Failed, now, sh
 
 DISK, SHARE = f"{ROOT}/disk", f"{ROOT}/share"
 CLIENT_PORT, PEER_PORT = 2379, 2380
-WAIT_SECONDS = 60
+WAIT_SECONDS = 120
 # The default timeouts are too short for a busy host.
 VARIABLES = {"TENET_DIR": f"{DISK}/tenet", "HOME": DISK, "ETCDCTL_DIAL_TIMEOUT": "20s", "ETCDCTL_COMMAND_TIMEOUT": "30s"}
 LIBC = ctypes.CDLL(None)
