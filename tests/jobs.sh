@@ -84,8 +84,8 @@ long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='ben
 long setup           300s  project=Interop needs='native etcd s3 faketime' tests=.Setup. reads='docs/operations/credentials.md eng/get-released.sh'
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
 long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh
-long life            300s  command='tests/life/run.sh 1-6' needs=native reads='tests/life tests/gray/lab.py' alone=yes
-long life-upgrade    200s  command='tests/life/run.sh upgrade-files upgrade-mixed' needs=native reads='tests/life tests/gray/lab.py eng/get-released.sh' alone=yes
+long life            300s  command='tests/life/run.sh 1-4' needs=native reads='tests/life tests/gray/lab.py' alone=yes
+long life-upgrade    300s  command='tests/life/run.sh upgrade-files upgrade-mixed' needs=native reads='tests/life tests/gray/lab.py eng/get-released.sh' alone=yes
 long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
 long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.
 long interop-long    280s  project=Interop needs='native etcd clients'

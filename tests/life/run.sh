@@ -41,7 +41,7 @@ run_life() {
 export -f run_life
 
 code=0
-printf '%s\n' "${lives[@]}" | xargs -P "${LIFE_AT_ONCE:-7}" -n 1 bash -c 'run_life "$0"' || code=1
+printf '%s\n' "${lives[@]}" | xargs -P "${LIFE_AT_ONCE:-5}" -n 1 bash -c 'run_life "$0"' || code=1
 echo "How often each operation ran:"
 sort "$scratch/operations" | uniq -c
 [[ $code != 0 || -n ${TENET_CLUSTER_LOGS:-} ]] || rm -rf "$logs"
