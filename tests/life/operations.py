@@ -446,6 +446,8 @@ class Operator:
         self.await_standby()
         self.network.cut_off(clone)
         clone.copy_disk_of(self.cluster.standby)
+        # The manual asks for this, or the rehearsal would write into production's archive.
+        clone.succeed("tenet", "init", "--backup-url", "", "--no-start")
         clone.succeed("tenet", "take-over", "--no-start")
         self.set_up(clone, "init", f"--host={clone.ip}")
         self.application.write_elsewhere(clone)
