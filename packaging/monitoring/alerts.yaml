@@ -178,6 +178,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} has expired, or will within three days. New connections then fail."
+      - alert: TenetUserCertificateExpired
+        expr: max without (instance, pod) (time() - tenet_user_certificate_expiry_timestamp_seconds) > 0 < 7 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A user's newest certificate has expired. tenetctl status names the user."
       - alert: TenetCertificateReloadFailing
         expr: tenet_tls_reload_failing == 1
         for: 5m

@@ -69,7 +69,8 @@ public sealed class Member : IAsyncDisposable
         Changes = new ChangesService(local, data, requests, archive);
         RecordChanges records = new(local, engine.Environment, engine.Healing, data.Members, requests);
         Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
-        Addresses = new MemberAddresses(local, engine.State, engine.Environment.Peers, data.Members, (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
+        Addresses = new MemberAddresses(
+            local, engine.State, engine.Environment.Peers, data.Members, requests.Proposals, (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
         Revoker = new CertificateRevoker(local, engine.Environment, data, requests, records, Machines);
         Pki = new PkiService(local.Clock, data.Auth, records, Machines, Revoker);
         Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests, Revoker);

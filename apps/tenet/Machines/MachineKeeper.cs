@@ -153,10 +153,13 @@ internal sealed class MachineKeeper : IAsyncDisposable
         _machine.Keep(new ClusterRecord(Successions.After(record, _machine.Entry(record.Ca), succession)) { Tokens = { record.Tokens } });
     }
 
-    /// <summary>Once for each start. So an operator can also run <c>member update</c> first and restart afterwards, as with etcd.</summary>
+    /// <summary>The peer URLs follow once for each start. So an operator can also run <c>member update</c> first and restart afterwards, as with etcd.</summary>
     private async Task FollowAddressAsync()
     {
-        if (_isListed || !_machine.Files.Compared.IsCompleted || _machine.Connected is not { } member)
+        if (!_machine.Files.Compared.IsCompleted || _machine.Connected is not { } member)
+            return;
+        await member.Addresses.RepublishAsync();
+        if (_isListed)
             return;
         if (await member.Addresses.FollowAsync() is { } former)
         {

@@ -8,9 +8,6 @@ namespace Tenet.App.Setup;
 /// <summary>Finds a wrong address, mount or owner of the archive while a person is still watching.</summary>
 internal static class ArchiveAccess
 {
-    /// <summary>It stays, because a bucket may forbid deletions.</summary>
-    private const string Probe = "probe";
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstBackupWait = TimeSpan.FromSeconds(10);
 
@@ -22,8 +19,8 @@ internal static class ArchiveAccess
             store?.List("", cancellation);
             if (store is DirectoryStore)
                 ProbeDirectory(store.Place);
-            else
-                store?.Write(Probe, static content => content.Write("Tenet can write here.\n"u8), cancellation);
+            else if (store is not null)
+                ProbeBucket(store, cancellation);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -31,6 +28,21 @@ internal static class ArchiveAccess
                 ? "The member's user must own it, with the same user ID on all machines"
                 : "Give the machine a role, or this command the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION";
             throw new IOException($"cannot use the archive: {failure.Message}. {advice}. Then repeat this command", failure);
+        }
+    }
+
+    /// <summary>Each command has its own name, because some stores fail two writes of one name at the same time.</summary>
+    private static void ProbeBucket(IArchiveStore store, CancellationToken cancellation)
+    {
+        string probe = $"probe-{Guid.NewGuid():n}";
+        store.Write(probe, static content => content.Write("Tenet can write here.\n"u8), cancellation);
+        try
+        {
+            store.Delete(probe, cancellation);
+        }
+        catch (IOException)
+        {
+            // A bucket may forbid deletions.
         }
     }
 

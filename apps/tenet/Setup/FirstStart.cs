@@ -19,7 +19,8 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
 
     private IEnumerable<EtcdUrl> ClientUrls => installation.Machine.Options.ListenClientHttpUrls.Concat(installation.Machine.Options.ListenClientUrls);
 
-    private bool HasNewAddress => installation.Machine.Files.Record?.Machines.All(machine => machine.PeerUrl != installation.Machine.PeerUrl) == true;
+    /// <summary>The record is read anew, because the member writes it.</summary>
+    private bool HasNewAddress => new PkiDirectory(installation.Machine.Files[""]).Record?.Machines.All(machine => machine.PeerUrl != installation.Machine.PeerUrl) == true;
 
     /// <param name="more">What to print once the member serves.</param>
     /// <returns>The exit code.</returns>
@@ -97,6 +98,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             if (await ProblemAsync() is not { } problem)
             {
                 await installation.AsMemberAsync(AwaitFirstBackupAsync);
+                await AwaitRecordedAsync();
                 return true;
             }
 
@@ -109,6 +111,13 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         }
 
         return false;
+    }
+
+    /// <summary>A move is complete when the record has it. Before that, tokens name the former address, and a disk that boots there counts as the member.</summary>
+    private async Task AwaitRecordedAsync()
+    {
+        for (Stopwatch waited = Stopwatch.StartNew(); HasNewAddress && waited.Elapsed < ReportInterval;)
+            await Task.Delay(Pause, invocation.Cancellation);
     }
 
     private async Task AwaitFirstBackupAsync()

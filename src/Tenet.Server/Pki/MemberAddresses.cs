@@ -1,14 +1,18 @@
 using Tenet.Foundation;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Membershippb;
 using Tenet.Raft;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
+using Tenet.Server.Requests;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Pki;
 
 /// <summary>Lets the member list follow machines that have moved (docs/spec/verdict.md).</summary>
-internal sealed class MemberAddresses(LocalMember member, EngineState state, IPeerTransport peers, MemberStore members, Func<ConfChangeType, MemberId, byte[], Task> change)
+internal sealed class MemberAddresses(
+    LocalMember member, EngineState state, IPeerTransport peers, MemberStore members, Proposals proposals, Func<ConfChangeType, MemberId, byte[], Task> change)
 {
     /// <summary>A learner never campaigns, so it goes on naming a leader that is lost.</summary>
     public bool HasLeader => state.IsLeader || peers.ConnectedSince(state.Lead.Value) is not null;
@@ -46,6 +50,17 @@ internal sealed class MemberAddresses(LocalMember member, EngineState state, IPe
         if (!own.PeerUrls.Contains(unused))
             await UpdateAsync(own, [unused]);
         throw new IOException($"the member {holder.Name} is listed at {urls[0]}. Run 'tenet init --host' on it too, or 'tenetctl member remove {holder.HexId}' if it is gone");
+    }
+
+    /// <summary>A clone may have published its own client URLs before it was found.</summary>
+    /// <exception cref="RefusalException">The change is refused.</exception>
+    public async Task RepublishAsync()
+    {
+        IReadOnlyList<string> urls = member.Options.AdvertiseClientUrls;
+        if (members.Current.Find(member.MemberId) is not { } own || !own.ClientUrls.Except(urls).Any())
+            return;
+        ClusterMemberAttrSetRequest request = new() { MemberID = own.Id, MemberAttributes = new Attributes { Name = member.Options.Name, ClientUrls = { urls } } };
+        (await proposals.SubmitAsync(new InternalRaftRequest { ClusterMemberAttrSet = request })).Error.ThrowIfRefused();
     }
 
     private bool IsHere(ClusterMember listed) => listed.PeerUrls.Intersect(member.Options.AdvertisePeerUrls).Any();

@@ -22,13 +22,13 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
         if (shown is not null && response.Record.Ca is null)
             NoteRefusal(request, caller, "a machine that is not of this cluster has called, and gets no certificates");
 
-        // Every caller gets the successions. Without them, a machine of a retired CA could not tell a drill from its own cluster.
+        // Every caller gets these, so that a drill also stops after its CA was retired here.
         response.Successions.AddRange(record.Successions.Select(succession => Claim.Own(succession).Sent(now)));
+        Claim? claim = request.Claim is null ? null : Claim.Received(request.Claim, now);
+        response.Testimony = claim is null ? Testimony.Unknown : machine.Witness.About(claim, record);
         if (shown is null || !(shown.IsOf(record, now) || shown.IsOf(record.OldCa, now)))
             return response;
         (response.Machine, response.IsWaiting) = (machine.Identity(), machine.Connected is null);
-        Claim? claim = request.Claim is null ? null : Claim.Received(request.Claim, now);
-        response.Testimony = claim is null ? Testimony.Unknown : machine.Witness.About(claim, record);
         if (request.Machine is not { } calling || request.Process == 0 || request.Process == machine.Process)
             return response;
 

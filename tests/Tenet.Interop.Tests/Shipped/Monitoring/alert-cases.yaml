@@ -255,6 +255,14 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateExpiresSoon",alertstate="firing"})', eval_time: 4m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateExpiresSoon",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetUserCertificateExpired
+    interval: 1m
+    input_series:
+      - {series: 'tenet_user_certificate_expiry_timestamp_seconds{job="bad",instance="m1",user="app"}', values: '30x10'}
+      - {series: 'tenet_user_certificate_expiry_timestamp_seconds{job="good",instance="m2",user="app"}', values: '30x2 3600x8'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetUserCertificateExpired",alertstate="firing"})', eval_time: 5m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetUserCertificateExpired",alertstate="firing"})', eval_time: 6m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
   - name: TenetCertificateAboutToFail
     interval: 1m
     input_series:

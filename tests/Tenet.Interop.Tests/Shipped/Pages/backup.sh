@@ -45,3 +45,16 @@ done
 page 'Restore'
 as_n2 page 'Restore'
 comes_back second
+
+# There is no systemd here, so the copy runs in the foreground of its command.
+cp /etc/tenet/backup.keys backup.keys
+tenet() {
+  command tenet "$@" --host 10.0.0.1 &>drill.log &
+  eventually grep -q 'serves at' drill.log
+}
+systemctl() { stop_members; }
+page 'Drills and copies'
+unset -f tenet
+says second tenetctl get orders/17
+page 'Drills and copies' 2
+test ! -e /etc/tenet/pki
