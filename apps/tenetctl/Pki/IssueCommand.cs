@@ -68,8 +68,6 @@ internal sealed class IssueCommand(FlagSet flags)
 
     private static async Task<string> VotersAsync(Session session)
     {
-        // A cluster without a CA is refused here, before any file is made.
-        await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
         MemberListResponse list = await session.AskAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true });
         return string.Join(',', list.Members.Where(static member => !member.IsLearner).SelectMany(static member => member.ClientURLs).Order(StringComparer.Ordinal));
     }

@@ -15,7 +15,7 @@ internal sealed class MemberAddresses(
     LocalMember member, EngineState state, IPeerTransport peers, MemberStore members, Proposals proposals, Func<ConfChangeType, MemberId, byte[], Task> change)
 {
     /// <summary>A learner never campaigns, so it goes on naming a leader that is lost.</summary>
-    public bool HasLeader => state.IsLeader || peers.ConnectedSince(state.Lead.Value) is not null;
+    public bool HasLeader => members.Current.Find(member.MemberId) is { IsLearner: true } ? peers.ConnectedSince(state.Lead.Value) is not null : state.Lead.Value != 0;
 
     public bool IsAlone => members.Current.Members.Count <= 1;
 
