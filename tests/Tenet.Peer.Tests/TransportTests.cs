@@ -207,6 +207,27 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task A_moved_peer_stays_connected_when_a_request_to_its_former_address_fails_late()
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1, options: new PeerTransportOptions { WriteTimeout = TimeSpan.FromHours(1) });
+        await using PeerNode two = await PeerNode.StartAsync(2);
+        using TcpListener former = new(IPAddress.Loopback, 0);
+        former.Start();
+        one.Member.Members = PeerNode.View((1, one.Url), (2, $"http://{former.LocalEndpoint}"));
+        one.Transport.Update(one.Member.Members);
+        one.Transport.Send([Append(1, 2, 1, 10)]);
+        using TcpClient post = await AcceptPostAsync(former);
+        former.Stop();
+
+        PeerNode.Join(two, one);
+        await Eventually.TrueAsync("the streams find it", () => one.Transport.Find(2)!.HasAllStreams && one.Transport.ConnectedSince(2) is not null);
+        long? since = one.Transport.ConnectedSince(2);
+        await post.GetStream().WriteAsync("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+        await Eventually.TrueAsync("the lost message is reported", () => one.Member.Unreachable.Contains(2ul));
+        Assert.Equal(since, one.Transport.ConnectedSince(2));
+    }
+
+    [Fact]
     public async Task A_member_that_is_not_known_here_is_answered_by_single_messages()
     {
         await using PeerNode one = await PeerNode.StartAsync(1);
@@ -455,6 +476,19 @@ public sealed class TransportTests
         await Eventually.TrueAsync("left is asked for streams", () => left.Transport.Find(right.Member.MemberId)!.HasStreams);
         await Eventually.TrueAsync("right is asked for streams", () => right.Transport.Find(left.Member.MemberId)!.HasStreams);
         await Eventually.TrueAsync("they are connected", () => left.Transport.ConnectedSince(right.Member.MemberId) is not null);
+    }
+
+    private static async Task<TcpClient> AcceptPostAsync(TcpListener listener)
+    {
+        using CancellationTokenSource limit = new(Eventually.Limit);
+        byte[] first = new byte[1];
+        while (true)
+        {
+            TcpClient client = await listener.AcceptTcpClientAsync(limit.Token);
+            if (await client.GetStream().ReadAsync(first, limit.Token) == 1 && first[0] == 'P')
+                return client;
+            client.Dispose();
+        }
     }
 
     private static async Task<TcpClient> OpenStreamAsync(PeerNode node, string kind)

@@ -130,10 +130,10 @@ internal sealed class IncomingStream : IAsyncDisposable
 
         using (response)
         {
+            _link.IncomingOpened();
             _link.Activity.Activate();
             _evidence.OnConnected();
             Line(LogLevel.Info, "established TCP streaming connection with remote peer", null);
-            _link.IncomingOpened();
             string? problem;
             try
             {

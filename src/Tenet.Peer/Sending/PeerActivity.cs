@@ -11,12 +11,14 @@ internal sealed class PeerActivity
     private readonly string _hexId;
     private readonly Gauge _active;
     private readonly Counter _disconnected;
+    private readonly Func<bool> _hasAllStreams;
     private readonly Lock _lock = new();
     private long? _since;
 
-    public PeerActivity(PeerContext context, ulong peer)
+    public PeerActivity(PeerContext context, ulong peer, Func<bool> hasAllStreams)
     {
         _context = context;
+        _hasAllStreams = hasAllStreams;
         _hexId = HexId.Text(peer);
         _active = context.Metrics.ActivePeers.With(context.LocalHexId, _hexId);
         _disconnected = context.Metrics.DisconnectedPeers.With(context.LocalHexId, _hexId);
@@ -54,7 +56,8 @@ internal sealed class PeerActivity
     {
         lock (_lock)
         {
-            if (_since is null)
+            // A request to a former address fails long after the streams have found the new one. Only a new stream would activate the peer again.
+            if (_since is null || _hasAllStreams())
                 return;
             _since = null;
             _active.Set(0);

@@ -34,7 +34,7 @@ internal sealed class PeerLink : IAsyncDisposable
         MemberId = memberId;
         HexId = new MemberId(memberId).ToString();
         Urls = new PeerUrls(urls);
-        Activity = new PeerActivity(context, memberId);
+        Activity = new PeerActivity(context, memberId, () => HasAllStreams);
         _sentFailures = context.Metrics.SentFailures.With(HexId);
         _known = context.Metrics.KnownPeers.With(context.LocalHexId, HexId);
         _known.Set(1);
@@ -54,6 +54,9 @@ internal sealed class PeerLink : IAsyncDisposable
 
     /// <summary>True if the peer has opened both streams.</summary>
     public bool HasStreams => Volatile.Read(ref _appends) is not null && Volatile.Read(ref _messages) is not null;
+
+    /// <summary>True if this member's two streams are open too.</summary>
+    public bool HasAllStreams => HasStreams && Volatile.Read(ref _openIncoming) >= 2;
 
     /// <summary>True if the peer has opened the stream for heartbeats. The other one also ends when the peer's disk stalls.</summary>
     public bool HasDialled => Volatile.Read(ref _messages) is not null;

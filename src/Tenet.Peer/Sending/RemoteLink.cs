@@ -9,7 +9,7 @@ namespace Tenet.Peer.Sending;
 /// </summary>
 internal sealed class RemoteLink(PeerContext context, ulong memberId, IReadOnlyList<string> urls) : IAsyncDisposable
 {
-    private readonly Pipeline _pipeline = new(context, memberId, new PeerUrls(urls), new PeerActivity(context, memberId));
+    private readonly Pipeline _pipeline = new(context, memberId, new PeerUrls(urls), new PeerActivity(context, memberId, static () => false));
 
     public ulong MemberId => memberId;
 
