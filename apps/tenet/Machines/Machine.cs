@@ -17,14 +17,14 @@ internal sealed class Machine : IMachine
     private readonly MemberOptions _member;
     private readonly Dictionary<string, string> _shared;
     private readonly Lock _storing = new();
-    private readonly Lock _revoking = new();
+    private readonly Revocations _revocations;
     private volatile Member? _attached;
-    private RevokedCertificates? _revoked;
     private bool _isClosed;
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
     {
         _shared = SharedSettings.Of(flags);
+        _revocations = new Revocations(RemovedIn, TimeProvider.System);
         Files = new PkiDirectory(flags.Text("pki-dir"));
         _member = options.Member with { ArchiveKeyFile = options.Member.ArchiveKeyFile ?? Files[MachineLayout.ArchiveKeys] };
         string[] extraNames = flags.Text("pki-extra-names").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
@@ -59,7 +59,7 @@ internal sealed class Machine : IMachine
 
     public IMachineSecrets Secrets => Files;
 
-    public Func<IRevokedCertificates?> Revoked => NewestRevocations;
+    public Func<IRevokedCertificates?> Revoked => () => _revocations.With(Record);
 
     /// <summary>Null while the member starts, or waits for its data.</summary>
     public Member? Running => _attached is { Failure.IsCompleted: false } member ? member : null;
@@ -124,15 +124,7 @@ internal sealed class Machine : IMachine
     private bool IsReplaced(Member member) =>
         Files.Record?.Successions.Any(succession => succession.ReplacedClusterId == member.Status.ClusterId) == true && Files.Mark?.ClusterId != member.Status.ClusterId;
 
-    /// <summary>They never go back, also while the member restarts to heal.</summary>
-    private RevokedCertificates? NewestRevocations()
-    {
-        ClusterRecord? newest = Record;
-        lock (_revoking)
-        {
-            if (newest is not null && newest.Revision > (_revoked?.Record.Revision ?? 0))
-                _revoked = new RevokedCertificates(newest, _revoked);
-            return _revoked;
-        }
-    }
+    /// <summary>A member list that is older than the record lacks the machines that have joined since.</summary>
+    private RecordedMachine[] RemovedIn(ClusterRecord record) =>
+        _attached is { Ready.IsCompletedSuccessfully: true, Machines: var roll } && roll.Applied?.Revision == record.Revision ? [.. record.Machines.Where(roll.WasRemoved)] : [];
 }

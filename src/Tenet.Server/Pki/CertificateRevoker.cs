@@ -128,7 +128,7 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
             machine.WasAdded = true;
 
         // Only the leader's clock ends the wait for a machine.
-        record.Machines.Drop(machine => (machine.AwaitedUntil == 0 || machine.WasAdded) && !machines.Counts(machine));
+        record.Machines.Drop(machines.WasRemoved);
         MachineKeys.Readmit(record, addedUrls);
         UserCertificates.Tidy(record, Exists, Now);
     }

@@ -25,6 +25,9 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
     /// <summary>False for a machine whose member was removed, or that has not come in time.</summary>
     public bool Counts(RecordedMachine machine) => (machine.AwaitedUntil > Now && !machine.WasAdded) || IsMember(machine);
 
+    /// <summary>True if the machine has had a member, and has none now. No clock decides that.</summary>
+    public bool WasRemoved(RecordedMachine machine) => (machine.AwaitedUntil == 0 || machine.WasAdded) && !IsMember(machine);
+
     /// <summary>Drops every machine that is no member. One that was only admitted shows in no member list, and could still fetch the record.</summary>
     public void KeepOnlyMembers(ClusterRecord record) => record.Machines.Drop(machine => !IsMember(machine));
 
