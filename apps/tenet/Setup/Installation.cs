@@ -4,8 +4,6 @@ using Tenet.App.Machines;
 using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
-using Tenet.Foundation.Logging;
-using Tenet.Hosting.Settings;
 using Tenet.Server;
 
 namespace Tenet.App.Setup;
@@ -20,17 +18,17 @@ internal sealed class Installation : IDisposable
 
     private readonly SetupFlags _flags;
     private readonly FileStream _lock;
+    private readonly ConfigurationDraft _draft;
+    private readonly List<string> _serviceChanges = [];
     private Dictionary<string, string> _defaults = [];
-    private Dictionary<string, string> _changed = [];
-    private FlagValues _values = new();
     private MemberPlace? _former;
-    private string _text = "";
 
     /// <exception cref="IOException">Another command runs, or the directory cannot be written.</exception>
     public Installation(SetupFlags flags)
     {
         _flags = flags;
         _lock = Lock(flags.Directory);
+        _draft = new ConfigurationDraft(ConfigurationPath, PkiPath);
         Service = SystemdService.For(flags.Directory);
         IsConfigured = File.Exists(ConfigurationPath);
         if (Service is not null)
@@ -45,7 +43,7 @@ internal sealed class Installation : IDisposable
 
     public string ConfigurationPath => Path.Combine(_flags.Directory, MachineLayout.Configuration);
 
-    public Machine Machine { get; private set; } = null!;
+    public Machine Machine => _draft.Machine;
 
     public MemberOptions Member => Machine.Options.Member;
 
@@ -57,14 +55,14 @@ internal sealed class Installation : IDisposable
     public bool IsFounding => Machine.Options.Plan!.RequiresAuthentication;
 
     /// <summary>True if the flags give a machine that is set up another peer URL.</summary>
-    public bool Moves => _changed.ContainsKey("initial-advertise-peer-urls");
+    public bool Moves => _draft.Changes.ContainsKey("initial-advertise-peer-urls");
 
     /// <summary>What this command changes on a machine that was set up, a line each.</summary>
-    public List<string> Changes { get; } = [];
+    public IEnumerable<string> Changes => _draft.Changes.Values.Concat(_serviceChanges);
 
     private string PkiPath => Path.Combine(_flags.Directory, MachineLayout.Pki);
 
-    private WrittenPaths Paths => new(_values, Machine.Options, Service?.Account);
+    private WrittenPaths Paths => new(_draft.Values, Machine.Options, Service?.Account);
 
     private bool HasNewCredentials => Service is not null && Machine.Options.Archive is not (null or DirectoryStore) && ServiceCredentials.AreNew;
 
@@ -90,7 +88,7 @@ internal sealed class Installation : IDisposable
     /// <summary>Drafts a configuration as on a new machine. The stored one may point at another cluster's archive, and is set aside before there is data.</summary>
     public void OpenAnew(Func<string?> findHost)
     {
-        (IsConfigured, _changed) = (false, []);
+        IsConfigured = false;
         Open(findHost);
     }
 
@@ -102,19 +100,20 @@ internal sealed class Installation : IDisposable
         Dictionary<string, string> settings = new(_defaults) { ["name"] = memberName ?? _defaults["name"] };
         foreach ((string name, string value) in SharedSettings.Known(shared).Concat(_flags.Given()))
             settings[name] = value;
-        Load(ConfigurationWriter.Text(settings, PkiPath));
+        _draft.Load(ConfigurationWriter.Text(settings, PkiPath));
         RequireTls();
     }
 
     /// <summary>A machine that joins another cluster must not bring the archive of its former one.</summary>
     /// <param name="shared">The settings of the member that admits it.</param>
-    public void FollowArchive(IDictionary<string, string> shared)
+    /// <returns>True if that changes the configuration.</returns>
+    public bool FollowArchive(IDictionary<string, string> shared)
     {
         string url = shared.TryGetValue("backup-url", out string? given) ? given : "";
-        if (_flags.Given().ContainsKey("backup-url") || url == _values.Text("backup-url"))
-            return;
-        Change("backup-url", url);
-        Load(_text);
+        if (_flags.Given().ContainsKey("backup-url") || url == _draft.Values.Text("backup-url"))
+            return false;
+        _draft.Change(new() { ["backup-url"] = url });
+        return true;
     }
 
     /// <summary>Makes the directories, lets a step fill them as the member's user, and then writes the configuration.</summary>
@@ -174,7 +173,7 @@ internal sealed class Installation : IDisposable
         {
             Share(ConfigurationPath);
             if (IsConfigured && !SystemdService.IsConfigured(ConfigurationPath, Paths))
-                Changes.Add("the directories that tenet.service may write");
+                _serviceChanges.Add("the directories that tenet.service may write");
             SystemdService.Configure(ConfigurationPath, Paths);
         }
 
@@ -200,20 +199,20 @@ internal sealed class Installation : IDisposable
 
     public Task AsMemberAsync(Func<Task> step) => Service?.Account.RunAsync(step) ?? step();
 
-    private Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
+    public Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
 
     /// <summary>Without a change nothing is checked, so a member starts while its archive is away.</summary>
     private async Task ApplyAsync(CancellationToken cancellation)
     {
         bool hasOtherPaths = Service is not null && !SystemdService.IsConfigured(ConfigurationPath, Paths);
-        if (_changed.Count == 0 && !hasOtherPaths && !HasNewCredentials)
+        if (_draft.Changes.Count == 0 && !hasOtherPaths && !HasNewCredentials)
             return;
         bool runs = await _former!.RunsAsync(cancellation);
         if (runs && (Service is null || SystemdService.HasEnded || !Place.HasDirectoriesOf(_former)))
             throw StillRuns();
         Place.RequireFreePorts(runs ? _former : null);
         await PrepareAsync();
-        if (_changed.ContainsKey("backup-url") || HasNewCredentials || (hasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite)))
+        if (_draft.Changes.ContainsKey("backup-url") || HasNewCredentials || (hasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite)))
         {
             Paths.CreateArchive();
             await AsMemberAsync(() => ArchiveAccess.RequireOwnAsync(Machine, cancellation));
@@ -232,31 +231,18 @@ internal sealed class Installation : IDisposable
 
     private void Edit(bool getsData)
     {
-        Load(ConfigurationText.Read(ConfigurationPath));
+        _draft.Load(ConfigurationText.Read(ConfigurationPath));
         _former = Place;
-        foreach ((string name, string value) in _flags.Changes(_values))
-            Change(name, value);
-        if (_changed.Count == 0)
+        _draft.Change(_flags.Changes(_draft.Values));
+        if (_draft.Changes.Count == 0)
             return;
-        Load(_text);
         if (Moves)
             RequireOwnAddress();
-        if (Moves || _changed.ContainsKey("advertise-client-urls"))
+        if (Moves || _draft.Changes.ContainsKey("advertise-client-urls"))
             RequireTls();
         Place.RequireMovedFrom(_former, getsData);
-        if (HasLog && _changed.ContainsKey("name"))
+        if (HasLog && _draft.Changes.ContainsKey("name"))
             RequireFreeName();
-    }
-
-    private void Change(string name, string value)
-    {
-        Changes.Add($"{name}: {ConfigurationWriter.Quoted(_values.Text(name))} -> {ConfigurationWriter.Quoted(value)}");
-        _changed[name] = value;
-        _text = ConfigurationEdit.Set(ConfigurationPath, _text, name, value);
-
-        // An older version needs the key named, and refuses it without an archive.
-        if (name == "backup-url")
-            _text = ConfigurationEdit.Set(ConfigurationPath, _text, "backup-key-file", value.Length == 0 ? "" : Member.ArchiveKeyFile!);
     }
 
     /// <summary>Machines may swap addresses, and NAT may hide one. Both together are a typing error.</summary>
@@ -277,14 +263,6 @@ internal sealed class Installation : IDisposable
             throw new IOException($"the cluster has another machine with the name {Member.Name}: give another --name");
     }
 
-    private void Load(string text)
-    {
-        (_text, _values) = (text, ConfigurationEdit.Read(ConfigurationPath, text));
-        if (_values.Text("pki-dir") != PkiPath)
-            throw new IOException($"{ConfigurationPath} was not written by this command. Move it away, or give another --dir");
-        Machine = new Machine(_values, Configuration.Options(_values), NoLog.Instance);
-    }
-
     private void RequireTls()
     {
         if (Member.AdvertisePeerUrls.Concat(Member.AdvertiseClientUrls).FirstOrDefault(static url => url.StartsWith("http://", StringComparison.Ordinal)) is { } plain)
@@ -298,20 +276,11 @@ internal sealed class Installation : IDisposable
         if (HasNewCredentials)
         {
             WholeFile.Write(OsFileSystem.Instance, ServiceCredentials.FilePath, Encoding.UTF8.GetBytes(ServiceCredentials.Text));
-            Changes.Add($"the variables in {ServiceCredentials.FilePath}");
+            _serviceChanges.Add($"the variables in {ServiceCredentials.FilePath}");
         }
 
-        if (IsConfigured && _changed.Count == 0)
-            return;
-
-        // The service must be able to read the file from the moment at which it has its name.
-        string path = (IsConfigured ? File.ResolveLinkTarget(ConfigurationPath, returnFinalTarget: true)?.FullName : null) ?? ConfigurationPath;
-        WholeFile.Write(OsFileSystem.Instance, path + ".new", Encoding.UTF8.GetBytes(_text));
-        if (IsConfigured && !OperatingSystem.IsWindows())
-            File.SetUnixFileMode(path + ".new", File.GetUnixFileMode(path));
-        Share(path + ".new");
-        OsFileSystem.Instance.Rename(path + ".new", path);
-        OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(path)!);
+        if (!IsConfigured || _draft.Changes.Count > 0)
+            _draft.Save(Share);
     }
 
     private void Share(string path)

@@ -134,7 +134,13 @@ public sealed class LostClusterTests
         await old.ControlAsync("snapshot", "save", old["saved.db"]);
         await old.Member!.StopAsync();
         Directory.Delete(old["data/member"], recursive: true);
-        await old.ServeAsync("join", await next.ServeAsync("init", "--snapshot", old["saved.db"], "--backup-key-file", old["pki/backup.keys"]));
+        string token = await next.ServeAsync("init", "--snapshot", old["saved.db"], "--backup-key-file", old["pki/backup.keys"]);
+
+        // The first attempt ends between the new keys and the new configuration.
+        DirectoryInfo obstacle = Directory.CreateDirectory(old["tenet.yaml.new.tmp"]);
+        await old.RefusesAsync(obstacle.Name, "join", token);
+        obstacle.Delete();
+        await old.ServeAsync("join", token);
         Assert.Contains("no archive is configured", (await old.TryControlAsync("backup", "status")).Errors);
     }
 
