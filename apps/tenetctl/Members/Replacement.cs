@@ -5,8 +5,11 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
+using Tenet.Ctl.Pki;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Findings;
+using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Members;
 
@@ -64,7 +67,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         }
         else if (joining.Name.Length == 0)
         {
-            SayHowToStart(joining, survey.Members, leaving);
+            await SayHowToStartAsync(joining, survey.Members, leaving);
         }
 
         await PromoteAsync(joining);
@@ -161,17 +164,37 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         }
 
         Say($"Member {added.Member.ID:x} added as {(AddsVoter ? "voter" : "learner")} to cluster {added.Header.ClusterId:x}");
-        SayHowToStart(added.Member, added.Members, leaving);
+        await SayHowToStartAsync(added.Member, added.Members, leaving);
         return added.Member;
     }
 
-    private void SayHowToStart(Member joining, IEnumerable<Member> members, Member? leaving)
+    private async Task SayHowToStartAsync(Member joining, IEnumerable<Member> members, Member? leaving)
     {
         string name = givenName.Length > 0 ? givenName : FreeName(leaving?.Name ?? old, members);
+        if (Uri.TryCreate(peerUrls[0], UriKind.Absolute, out Uri? url) && url.Scheme == Uri.UriSchemeHttps && await HasOwnCaAsync())
+        {
+            Say("Get a token with `tenetctl token create`, and run this on the new machine, which must have no data:");
+            Say($"  tenet join TOKEN --name {Phrases.Argument(name, "NAME")} --host {url.IdnHost} --port {url.Port - 1}");
+            return;
+        }
+
         _steps.Line();
         MemberReports.WriteSettings(_steps, joining, members, name, string.Join(',', peerUrls));
         _steps.Line();
         Say("Start the new member with these settings and an empty data directory");
+    }
+
+    /// <summary>A member of such a cluster gets its certificates only by a join.</summary>
+    private async Task<bool> HasOwnCaAsync()
+    {
+        try
+        {
+            return await _client.Invoker.UnaryAsync(PkiCalls.Status, new PkiStatusRequest(), session.Bounded) is { Ca: not null };
+        }
+        catch (CallException)
+        {
+            return false;
+        }
     }
 
     /// <summary>The name, or if another member has it, the same with another number.</summary>

@@ -34,6 +34,24 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task The_command_that_member_replace_prints_completes_it()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed third = new(null);
+        string token = await first.ServeAsync("init");
+        await second.ServeAsync("join", token);
+        await using RunningProgram replacing = first.StartControl("member", "replace", "n2", $"--peer-urls=https://127.0.0.1:{third.Port + 1}");
+        string printed = $"tenet join TOKEN --name n3 --host 127.0.0.1 --port {third.Port}";
+        await Eventually.TrueAsync(printed, complaint => Task.FromResult(replacing.Log.Contains(printed, StringComparison.Ordinal) || complaint.Note(replacing.Log)));
+
+        await third.ServeAsync(["join", await first.ControlAsync("token", "create"), .. printed.Split(' ')[3..]]);
+        Assert.True(await replacing.EndsAsync() == 0, replacing.Log);
+        await ShowsAsync(third, "members: n1, n3", "ca", "status");
+        await Credential.RootOf(second).IsRevokedAsync(first, third);
+    }
+
+    [Fact]
     public async Task Of_two_machines_with_one_key_only_one_is_the_member()
     {
         await using Installed original = new("n1");
