@@ -54,8 +54,10 @@ public sealed class CredentialTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Contains("certificate revoked", (await lost.ReadAsync(_third)).Errors);
         Assert.Contains("tls: revoked certificate", (await _first.TryControlAsync([.. lost.Flags, "get", "/app/a"])).Errors);
 
-        await FollowAsync(_first, "Lost files");
         Credential fresh = Credential.In(_first["app"]);
+        await Tool.OutputAsync("chmod", "640", fresh.Key);
+        await FollowAsync(_first, "Lost files");
+        Assert.StartsWith("640", await Tool.OutputAsync("stat", "--format=%a", fresh.Key));
         await fresh.WorksAsync(All);
         Assert.NotEqual(File.ReadAllText(lost.Key), File.ReadAllText(fresh.Key));
         using X509Certificate2 issued = X509CertificateLoader.LoadCertificateFromFile(fresh.Certificate);

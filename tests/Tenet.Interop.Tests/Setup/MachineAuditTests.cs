@@ -59,6 +59,21 @@ public sealed class MachineAuditTests
     }
 
     [Fact]
+    public async Task A_move_and_a_renewal_that_fails_have_lines()
+    {
+        await using Installed machine = new("n1");
+        await machine.ServeAsync("init", "--audit-log", machine[Log]);
+        await machine.Member!.StopAsync();
+        (int former, machine.Port) = (machine.Port, Installed.ThreePorts());
+        await machine.ServeAsync("init");
+        Assert.Equal($"https://127.0.0.1:{machine.Port + 1} from https://127.0.0.1:{former + 1}", await FieldsAsync(machine, "machine/move", "ok", "peer_url detail"));
+
+        Directory.CreateDirectory(machine["pki/root.key.next.tmp"]);
+        await machine.ControlAsync("user", "revoke", "root");
+        Assert.Contains("root.key.next", await FieldsAsync(machine, Renewal, "failed", "error"));
+    }
+
+    [Fact]
     public async Task A_strict_log_that_cannot_be_written_lets_no_key_out()
     {
         await using Installed first = new("n1");

@@ -20,6 +20,7 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
 
     private readonly Scratch _scratch = new();
     private readonly Dictionary<string, Machine> _machines = [];
+    private readonly Dictionary<string, Node> _nodes = [];
     private int _days;
 
     public static string Step(string heading, int number = 0) => ShippedFiles.Blocks(Page, heading, "sh")[number];
@@ -36,9 +37,16 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
         Pass(days: 0);
         foreach (string name in names)
         {
-            _machines[name] = await Machine.BootAsync(images, await network.AddAsync(name), (_scratch["shared"], "/shared"), (_scratch["backup"], "/mnt/backup"));
+            _nodes[name] = await network.AddAsync(name);
+            _machines[name] = await Machine.BootAsync(images, _nodes[name], (_scratch["shared"], "/shared"), (_scratch["backup"], "/mnt/backup"));
             await _machines[name].TypeAsync($"hostname {name}\n{FakeClock}\ndpkg --install ./tenet_*_$(dpkg --print-architecture).deb");
         }
+    }
+
+    public async Task RenumberAsync(string machine, string address)
+    {
+        await Host.RunAsync("ip", "-n", _nodes[machine].Namespace, "address", "flush", "dev", "eth0");
+        await Host.RunAsync("ip", "-n", _nodes[machine].Namespace, "address", "add", "dev", "eth0", address);
     }
 
     public void Pass(int days)

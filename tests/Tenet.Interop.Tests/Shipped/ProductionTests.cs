@@ -133,6 +133,23 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
         await site.TypeAsync("drill", $"{Join(await site.TypeAsync("n1", "tenetctl token create"))}test -e /var/log/tenet/audit.log; tenetctl backup status");
     }
 
+    [ShippedFact]
+    public async Task Machines_get_new_addresses_and_a_removed_one_comes_back()
+    {
+        static string Block(string heading, int number) => ShippedFiles.Blocks("docs/operations/machines.md", heading, "sh")[number].Replace("sudo ", "", StringComparison.Ordinal);
+        await using Network network = await Network.CreateAsync();
+        await using ProductionSite site = new(images, network);
+        await site.BootAsync("n1", "n2");
+        await site.TypeAsync("n2", Join(await site.TypeAsync("n1", Step("Install"))) + Step("Users"));
+
+        await Task.WhenAll(site.RenumberAsync("n1", "10.0.1.3/24"), site.RenumberAsync("n2", "10.0.1.4/24"));
+        await Task.WhenAll(site.TypeAsync("n1", Block("A new address", 0)), site.TypeAsync("n2", Block("A new address", 1)));
+        await site.EventuallyAsync("n1", "tenetctl member remove $(tenetctl member list | grep 'n2, https://10.0.1.4:2380' | cut -d, -f1)");
+        await site.EventuallyAsync("n2", "test $(systemctl is-active tenet) = inactive");
+        await site.TypeAsync("n2", $"TOKEN={WithToken("TOKEN", await site.TypeAsync("n1", "tenetctl token create"))}\n{Block("An old machine comes back", 0)}");
+        Assert.EndsWith("hello", await site.TypeAsync("n2", $"{AsApp} --endpoints 10.0.1.4:2379 get /app/greeting"));
+    }
+
     /// <summary>The commands of docs/operations/sites.md that need systemd.</summary>
     private static async Task TakeOverAsync(ProductionSite site, string[] machines)
     {
