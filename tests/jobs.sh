@@ -81,7 +81,9 @@ long overload        300s  project=Interop needs='native etcd' tests=.Limits. re
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall' reads=tests/gray alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
-long setup           300s  project=Interop needs='native etcd s3 faketime' tests=.Setup. reads='docs/operations/credentials.md eng/get-released.sh'
+long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
+long credentials     240s  project=Interop needs='native etcd' tests=.Setup.CredentialTests. reads='docs/operations/credentials.md eng/get-released.sh'
+long lost-clusters   240s  project=Interop needs='native etcd s3 faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
 long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh
 long life            300s  command='tests/life/run.sh 1-4' needs=native reads='tests/life tests/gray/lab.py' alone=yes

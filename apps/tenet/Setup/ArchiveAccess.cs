@@ -31,7 +31,6 @@ internal static class ArchiveAccess
         }
     }
 
-    /// <summary>Each command has its own name, because some stores fail two writes of one name at the same time.</summary>
     private static void ProbeBucket(IArchiveStore store, CancellationToken cancellation)
     {
         string probe = $"probe-{Guid.NewGuid():n}";

@@ -61,6 +61,20 @@ public sealed class VerdictFileTests : IDisposable
         Assert.Equal(Verdict.Member, StoredVerdict.Read(files));
     }
 
+    /// <summary>The standby at 10.0.0.2 took over from 10.0.0.1. Its snapshot was restored at 10.0.0.3, and that machine moved.</summary>
+    [Fact]
+    public void A_stored_record_has_its_successions_and_former_addresses()
+    {
+        ClusterRecord record = new PkiDirectory(Path.Combine(SourceTree.Root, "tests/Tenet.App.Tests/Machines/Version1")).Record!;
+        Assert.Equal(
+            [(0xda79376d0f4602bbUL, 0xfa1b461e94af6de1UL, true), (0x60cdb2a9fcd40dbaUL, 0UL, false)],
+            record.Successions.Select(static one => (one.ClusterId, one.ReplacedClusterId, Claim.Own(one).IsTakeOver && one.WasAtItsAddress)));
+        Assert.Equal(["https://10.0.0.2:2380", "https://10.0.0.1:2380"], record.FormerPeerUrls);
+        RecordedMachine moved = Assert.Single(record.Machines);
+        Assert.Equal(("https://10.0.0.3:2380", "https://10.0.0.4:2380"), (moved.MovedFrom, moved.PeerUrl));
+        Assert.InRange(moved.MovedMillis - record.Successions[0].TimeMillis, 1, 600_000);
+    }
+
     private static Claim At(long byAge, long bySender) => new(new RecordedSuccession { ClusterId = 0xab, TimeMillis = bySender * 1000 }, byAge * 1000);
 
     private ServedTimes Open() => new(OsFileSystem.Instance, _scratch.Path);

@@ -47,6 +47,13 @@ internal sealed class ObjectStore : IAsyncDisposable
             using HttpResponseMessage made = await _http.PostAsync(new Uri($"http://127.0.0.1:{_ports["filer"].Http}/buckets/bucket/"), null);
             return made.IsSuccessStatusCode || complaint.Note(_program.Log);
         });
+
+        // In its first 15 seconds, the store makes no volume, and lets each write through S3 wait.
+        await Eventually.TrueAsync("the bucket has a volume", async complaint =>
+        {
+            using HttpResponseMessage assigned = await _http.GetAsync(new Uri($"http://127.0.0.1:{_ports["master"].Http}/dir/assign?collection=bucket"));
+            return assigned.IsSuccessStatusCode || complaint.Note(await assigned.Content.ReadAsStringAsync());
+        });
     }
 
     /// <summary>Adds an object to the archive's place, as another program would.</summary>

@@ -64,9 +64,6 @@ public sealed class LostClusterTests
     {
         await using ObjectStore store = new();
         await store.StartAsync();
-
-        // The store is slow at its first write, for which it makes volumes.
-        await store.AddAsync("unrelated");
         await OnlyOneGetsAsync(store.Url);
     }
 
