@@ -1,3 +1,4 @@
+using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -39,12 +40,28 @@ internal static class MemberCommands
             ulong member = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
             await using Session session = await Session.OpenAsync(globals, invocation);
             var unenforcing = await Pki.RevocationWarnings.ForeseeAsync(session, globals, user: "");
-            MemberRemoveResponse response = await session.CallAsync(ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = member });
+            MemberRemoveRequest request = new() { ID = member };
+            bool isOnMachine = globals.KnownEndpoints.Count > 0;
+            MemberRemoveResponse response = await (isOnMachine ? RemovePatientlyAsync(session, request) : session.CallAsync(ClusterMethods.MemberRemove, request));
             session.Display.Show(MemberReports.Removed(member, response, session.Display.IsHex));
             Pki.RevocationWarnings.Write(session, unenforcing.IntersectBy(response.Members.Select(static left => left.Name), static other => other.Name));
             return ExitCode.Success;
         },
     };
+
+    /// <summary>A removal often follows a join at once, and the new member counts only when it has been connected for five seconds.</summary>
+    private static async Task<MemberRemoveResponse> RemovePatientlyAsync(Session session, MemberRemoveRequest request)
+    {
+        session.WritesWarnings = false;
+        try
+        {
+            return await MemberChanges.MakeAsync(session.Calls, ClusterMethods.MemberRemove, request, session.Bounded, session.Cancellation);
+        }
+        catch (CallException failure)
+        {
+            throw session.ToCommandException(failure);
+        }
+    }
 
     private static Command Update(GlobalFlags globals)
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
@@ -22,9 +21,6 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     private const string BesideStandby = "Beside a standby, add --as-voter";
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-    /// <summary>Members count as connected after five seconds; until then, changes are refused.</summary>
-    private static readonly TimeSpan ConnectingMax = TimeSpan.FromSeconds(15);
 
     private readonly TenetClient _client = session.AnotherClient();
     private readonly TenetClient _anonymous = session.AnonymousClient();
@@ -147,7 +143,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         {
             // If the old member is removed already, an interruption must wait for this step: the same command could not continue otherwise.
             MemberAddRequest request = new() { IsLearner = !AddsVoter, PeerURLs = { peerUrls } };
-            added = await ChangeAsync(_client.Invoker, ClusterMethods.MemberAdd, request, isGone ? CancellationToken.None : interrupted);
+            added = await MemberChanges.MakeAsync(_client.Invoker, ClusterMethods.MemberAdd, request, session.Bounded, isGone ? CancellationToken.None : interrupted);
         }
         catch (CallException refusal) when (isGone)
         {
@@ -276,7 +272,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
 
         // A follower may answer before the leader has applied the removal, and until then the leader drops the next change.
         ClientInvoker calls = survey.Leader == leaving.ID ? _client.Invoker : AtLeader(survey);
-        MemberRemoveResponse removed = await ChangeAsync(calls, ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = leaving.ID }, cancellation);
+        MemberRemoveResponse removed = await MemberChanges.MakeAsync(calls, ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = leaving.ID }, session.Bounded, cancellation);
         Say($"Member {leaving.ID:x} removed from cluster {removed.Header.ClusterId:x}");
     }
 
@@ -290,26 +286,6 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         catch (CallException)
         {
             // The removal works without it.
-        }
-    }
-
-    /// <summary>Changes the membership. Repeats what is refused because a member has not been connected for long enough.</summary>
-    private async Task<TResponse> ChangeAsync<TRequest, TResponse>(ClientInvoker calls, ClientMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellation)
-        where TRequest : class
-        where TResponse : class
-    {
-        long startedAt = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                // The answer tells whether the change was made, so an interruption waits for it.
-                return await calls.UnaryAsync(method, request, session.Bounded, CancellationToken.None);
-            }
-            catch (CallException refusal) when (refusal.Message == EtcdErrors.UnhealthyCluster.Message && Stopwatch.GetElapsedTime(startedAt) < ConnectingMax)
-            {
-                await Task.Delay(Pause, cancellation);
-            }
         }
     }
 
