@@ -104,16 +104,14 @@ internal sealed class Installation : IDisposable
         RequireTls();
     }
 
-    /// <summary>A machine that joins another cluster must not bring the archive of its former one.</summary>
+    /// <summary>A machine that joins again must not bring an archive that the cluster has left, as after a snapshot or force-new-cluster.</summary>
     /// <param name="shared">The settings of the member that admits it.</param>
-    /// <returns>True if that changes the configuration.</returns>
-    public bool FollowArchive(IDictionary<string, string> shared)
+    public void FollowArchive(IDictionary<string, string> shared)
     {
         string url = shared.TryGetValue("backup-url", out string? given) ? given : "";
         if (_flags.Given().ContainsKey("backup-url") || url == _draft.Values.Text("backup-url"))
-            return false;
+            return;
         _draft.Change(new() { ["backup-url"] = url });
-        return true;
     }
 
     /// <summary>Makes the directories, lets a step fill them as the member's user, and then writes the configuration.</summary>
@@ -199,7 +197,7 @@ internal sealed class Installation : IDisposable
 
     public Task AsMemberAsync(Func<Task> step) => Service?.Account.RunAsync(step) ?? step();
 
-    public Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
+    private Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
 
     /// <summary>Without a change nothing is checked, so a member starts while its archive is away.</summary>
     private async Task ApplyAsync(CancellationToken cancellation)

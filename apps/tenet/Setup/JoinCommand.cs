@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Tenet.App.Machines;
 using Tenet.CommandLine;
 using Tenet.Foundation.Net;
-using Tenet.Foundation.Text;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Pki;
 using Tenet.Server.Plans;
@@ -47,7 +46,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         using Installation installation = new(_setup);
         installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null), getsData: true);
         if (!installation.HasLog)
-            await JoinAsync(installation, token, invocation.Cancellation);
+            await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation), invocation.Cancellation);
         else if (!installation.IsConfigured || !await BelongsAsync(installation.Machine.Files, token, invocation.Cancellation))
             throw new IOException($"this machine has data, and the token's cluster does not confirm it as a member. If that cluster is down, try again later. Otherwise stop this member, and move {installation.Member.MemberDirectory} away");
         else
@@ -89,13 +88,6 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
 
     private async Task JoinAsync(Installation installation, JoinToken token, CancellationToken cancellation)
     {
-        FoundingMark? mark = null;
-        await installation.WriteAsync(async () => mark = await FetchFilesAsync(installation, token, cancellation), cancellation);
-        await installation.AsMemberAsync(() => installation.Machine.Files.Store(mark!));
-    }
-
-    private async Task<FoundingMark> FetchFilesAsync(Installation installation, JoinToken token, CancellationToken cancellation)
-    {
         JoinRequest request = new() { TokenId = token.Id, TokenSecret = token.Secret, Machine = installation.Machine.Identity() };
 
         // A key that has had a certificate may have leaked. It stays until the cluster has admitted the next one.
@@ -109,25 +101,19 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         if (files.Record is { } own && !own.Ca.EarlierPins.Append(own.Ca.Pin).Intersect([token.Pin, .. admitted.Record.Ca.EarlierPins]).Any())
             throw new IOException($"this machine was set up for another cluster, whose key is never overwritten. Move {_setup.Directory} away");
         installation.Draft(admitted.Settings, admitted.Record.Machines.First(machine => machine.PeerUrl == request.Machine.PeerUrl).Name);
-        bool changesCluster = files.Text(MachineLayout.Mark)?.Split(' ')[0] != HexId.Text(admitted.ClusterId);
-        bool changesArchive = changesCluster && installation.FollowArchive(admitted.Settings);
+        installation.FollowArchive(admitted.Settings);
         ArchiveAccess.Require(installation.Machine.Options.Archive, cancellation);
 
         files = installation.Machine.Files;
         if (files.Read(MachineLayout.ArchiveKeys) is { } earlier && !admitted.ArchiveKeys.Span.SequenceEqual(earlier))
             files.Write($"{MachineLayout.ArchiveKeys}.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}", earlier);
         files.Write(MachineLayout.ArchiveKeys, admitted.ArchiveKeys.ToByteArray());
-
-        // Until the configuration has the new archive, the former mark must tell a repeated command to change it.
-        FoundingMark mark = new(admitted.ClusterId, "");
-        if (!changesArchive)
-            files.Store(mark);
+        files.Store(new FoundingMark(admitted.ClusterId, ""));
         files.Store(admitted.Record);
         files.Write(MachineLayout.TokenId, token.Id);
         if (changesKeys)
             installation.Machine.Certificates.ChangeKeys(admitted.Record, DateTimeOffset.UtcNow);
         installation.Machine.Certificates.Renew(admitted.Record, DateTimeOffset.UtcNow);
-        return mark;
     }
 
     private async Task<JoinResponse> AskAnyAsync(JoinToken token, JoinRequest request, CancellationToken cancellation)

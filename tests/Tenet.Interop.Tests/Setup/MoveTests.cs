@@ -129,6 +129,25 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task A_forced_cluster_gets_a_new_archive_and_a_lost_machine_that_joins_follows()
+    {
+        await using Installed lost = new("n1");
+        await using Installed left = new("n2");
+        await left.ServeAsync("join", await lost.ServeAsync("init", "--backup-url", lost.Archive(), "--backup-interval", "1s"));
+        await ShowsAsync(left, "members: n1, n2", "ca", "status");
+        await Task.WhenAll(lost.Member!.KillAsync(), left.Member!.StopAsync());
+
+        const string Force = "force-new-cluster: true\n";
+        await File.AppendAllTextAsync(left["tenet.yaml"], Force);
+        await left.ServeAsync("init", "--backup-url", left.Archive());
+        await File.WriteAllTextAsync(left["tenet.yaml"], File.ReadAllText(left["tenet.yaml"]).Replace(Force, "", StringComparison.Ordinal));
+        Directory.Delete(lost["data/member"], recursive: true);
+        await lost.ServeAsync("join", await left.ControlAsync("token", "create"));
+        Assert.Contains(left["archive"], File.ReadAllText(lost["tenet.yaml"]));
+        await ShowsAsync(lost, "the archive is well", "backup", "status");
+    }
+
+    [Fact]
     public async Task A_machine_that_has_missed_three_CAs_comes_back()
     {
         await using Installed first = new("n1");
