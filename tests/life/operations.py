@@ -69,17 +69,12 @@ class Operator:
             seconds = 0.02 * 10 ** self.dice.random()
             did("kill -9 of tenetctl", f"{' '.join(command[:2])} after {seconds:.2f} s")
             machine.run("tenetctl", *command, seconds=seconds)
-
-        def run():
-            try:
-                return machine.ctl(*command)
-            except Failed as problem:
-                if is_repeated and done and done in str(problem):
-                    return str(problem)
-                # As in etcd, members must have been connected for five seconds.
-                assert "unhealthy cluster" in str(problem), problem
-                raise
-        return eventually("the cluster accepts the command", run)
+        try:
+            return machine.ctl(*command)
+        except Failed as problem:
+            if is_repeated and done and done in str(problem):
+                return str(problem)
+            raise
 
     def token(self):
         machine = self.voter()
@@ -441,17 +436,44 @@ class Operator:
 
     @operation(2, lambda cluster: cluster.standby)
     def cloned_take_over(self):
-        clone = Machine(self.network)
-        did("take-over by a clone of the standby, unplugged", clone)
         self.await_standby()
+        self.leave("a clone that has taken over", [self.rehearse("unplugged", self.cluster.standby)], is_drill=True)
+
+    @operation(2, lambda cluster: cluster.standby)
+    def cloned_take_over_without_standby(self):
+        cluster, standby = self.cluster, self.cluster.standby
+        self.await_standby()
+        cluster.crash(standby)
+        cluster.standby = None
+        clone = self.rehearse("while that is off", standby)
+        clone.plug()
+        cluster.expect("status reports the second cluster", self.reports_second_cluster)
+        throughout("production goes on", lambda: cluster.require_running() or True, 3)
+        standby.start()
+        cluster.standby = standby
+        self.await_verdict([clone], "superseded", may_serve=True)
+        cluster.expect("status forgets it", lambda: not self.reports_second_cluster())
+        clone.scrap()
+
+    def rehearse(self, how, standby):
+        """A cloned VM has the standby's IP address until somebody changes it, and a MAC address of its own."""
+        clone = Machine(self.network)
+        number = clone.number
+        did(f"take-over by a clone of the standby, {how}", clone)
         self.network.cut_off(clone)
-        clone.copy_disk_of(self.cluster.standby)
+        clone.copy_disk_of(standby)
+        if self.chance(0.7):
+            clone.renumber(standby.number, mac=number)
         # The manual asks for this, or the rehearsal would write into production's archive.
         clone.succeed("tenet", "init", "--backup-url", "", "--no-start")
         clone.succeed("tenet", "take-over", "--no-start")
+        clone.renumber(number)
         self.set_up(clone, "init", f"--host={clone.ip}")
         self.application.write_elsewhere(clone)
-        self.leave("a clone that has taken over", [clone], is_drill=True)
+        return clone
+
+    def reports_second_cluster(self):
+        return "second-cluster" in self.cluster.voters[0].run("tenetctl", "status", "-w", "json")[1]
 
     def leave(self, kind, machines, is_drill=False):
         """They return now, or after other operations."""
@@ -496,7 +518,7 @@ class Operator:
             self.await_verdict([stray], "superseded", may_serve=True)
         else:
             did("undecided, because no witness of the drill is left", stray)
-            cluster.expect("status reports the second cluster", lambda: "second-cluster" in cluster.voters[0].run("tenetctl", "status", "-w", "json")[1])
+            cluster.expect("status reports the second cluster", self.reports_second_cluster)
         stray.scrap()
 
     def await_verdict(self, machines, verdict, may_serve):

@@ -19,6 +19,7 @@ internal sealed class Machine : IMachine
     private readonly Lock _storing = new();
     private readonly Revocations _revocations;
     private volatile Member? _attached;
+    private string? _macAddress;
     private bool _isClosed;
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
@@ -113,8 +114,15 @@ internal sealed class Machine : IMachine
         new() { Name = _member.Name, Standby = _member.IsStandby, PeerUrl = _member.AdvertisePeerUrls[0], Key = Files.PinOf(MachineLayout.MemberKey), Revokes = true };
 
     /// <summary>Its entry in the cluster's record, with certificates of this CA.</summary>
-    public RecordedMachine Entry(RecordedCa ca) =>
-        new(Identity()) { Ca = ca.Pin, RootKey = Files.PinOf(MachineLayout.RootKey), ArchiveKeyIds = { Files.Keys.Ids }, Settings = { _shared }, ClientUrls = { _member.AdvertiseClientUrls } };
+    public RecordedMachine Entry(RecordedCa ca) => new(Identity())
+    {
+        Ca = ca.Pin,
+        RootKey = Files.PinOf(MachineLayout.RootKey),
+        ArchiveKeyIds = { Files.Keys.Ids },
+        Settings = { _shared },
+        ClientUrls = { _member.AdvertiseClientUrls },
+        MacAddress = _member.IsStandby ? _macAddress ??= OwnAddress.MacOf(EtcdUrl.Parse(PeerUrl).Host) : "",
+    };
 
     /// <summary>The peer URLs of the record's other machines.</summary>
     public IEnumerable<Uri> OthersIn(ClusterRecord record) =>

@@ -33,7 +33,7 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
         {
             Disputes = await Task.WhenAll(disputes.Select(HearAsync)),
             HasLeader = machine.Connected is not null,
-            Original = peers.Select(OriginalIn).Append(machine.News.MovedTo).FirstOrDefault(static url => url is not null),
+            Original = peers.Select(OriginalIn).FirstOrDefault(static url => url is not null),
             Peers = [.. peers.Where(peer => MoveFrom(peer.Url) is null || peer.Process == machine.Process)],
         };
     }
@@ -49,9 +49,11 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
             return peer.Response.Original;
         if (!Recorded.HasKey(peer.Key) || peer.Process == machine.Process)
             return null;
+        if (peer.Url == Recorded.PeerUrl || peer.Url == machine.News.MovedTo)
+            return peer.Url;
 
         // A machine that served on while this one "moved" away from it was copied.
-        return peer.Url == Recorded.PeerUrl || peer.Response.Testimony == Testimony.Refutes ? peer.Url : null;
+        return peer.Response.Testimony == Testimony.Refutes ? peer.Url : null;
     }
 
     private async Task<Dispute> HearAsync(Dispute dispute)

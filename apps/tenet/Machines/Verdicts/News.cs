@@ -24,8 +24,14 @@ internal sealed class News(TimeProvider clock) : IFindingRules
     /// <summary>The peer URLs and names of machines that run another cluster of this identity.</summary>
     public Recent<string, string> Rivals { get; } = new(clock, SomeRounds);
 
-    /// <summary>Where this machine was moved to while this disk was off; null if it was not.</summary>
-    public string? MovedTo { get; set; }
+    /// <summary>Where a caller says that this machine was moved while this disk was off. It counts if a peer answers there, and not another cluster.</summary>
+    public string? MovedTo { get; private set; }
+
+    public void NoteMove(string url, string name)
+    {
+        MovedTo = url;
+        Addresses.Note(url, name);
+    }
 
     public IEnumerable<Symptom> Look() =>
         Clones.All.Select(static clone => Cloned(clone.Key, clone.Value)).Concat(Rivals.All.Keys.Select(Rival)).Select(static finding => new Symptom(finding.OfCluster()));

@@ -17,5 +17,11 @@ internal sealed class Recent<TKey, TValue>(TimeProvider clock, TimeSpan lifetime
             _facts = [.. _facts.Where(fact => !fact.Key.Equals(key)).TakeLast(CountMax - 1), new Fact(key, value, clock.GetTimestamp())];
     }
 
+    public void Forget(IEnumerable<TKey> keys)
+    {
+        lock (_lock)
+            _facts = [.. _facts.ExceptBy(keys, static fact => fact.Key)];
+    }
+
     private sealed record Fact(TKey Key, TValue Value, long At);
 }

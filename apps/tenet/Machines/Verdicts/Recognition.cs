@@ -51,7 +51,7 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
     private void NoteClaim(Claim claim, JoinRequest request, JoinResponse response, bool isOwnKey)
     {
         if (claim.IsMove && isOwnKey && response.Testimony == Testimony.Allows)
-            machine.News.MovedTo = request.Machine.PeerUrl;
+            machine.News.NoteMove(request.Machine.PeerUrl, request.Machine.Name);
         else if (!claim.IsMove && response.Record.Ca is not null && !request.Claim.IsPassedOn)
             machine.News.Claims.Note(claim.Succession.ClusterId, claim with { IsPassedOn = true });
     }

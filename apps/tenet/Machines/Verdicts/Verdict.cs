@@ -29,8 +29,8 @@ internal sealed record Verdict(Standing Standing, string Reason, Claim? Claim = 
 
     public static Verdict Drill(string production) => new(
         Standing.Superseded,
-        $"this cluster was made to replace the one at {production}, which was not lost. For a drill, run 'tenet reset' and 'tenet init --copy'. "
-            + "If this is production, stop the other cluster for good, and delete the file 'superseded' in pki-dir");
+        $"this cluster was made to replace the one at {production}, which was not lost. To make this machine a member there, {WayBack}. "
+            + "For a drill, run 'tenet reset' and 'tenet init --copy'. Only if this one has the data that counts, stop the other cluster for good, and delete the file 'superseded' in pki-dir");
 
     public static Verdict CloneOf(string original) => new(
         Standing.Clone,

@@ -110,8 +110,11 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
         if (machine.Record is not { } own)
             return;
         string[] urls = [.. choose(own).Except(_ownUrls.Keys)];
-        if (urls.Length > 0 || heard.Length > 0 || machine.News.MovedTo is not null)
-            Act(await new Inquiry(machine, own, clock, cancellation).GatherAsync(urls, heard, stored));
+        if (urls.Length == 0 && heard.Length == 0)
+            return;
+        Evidence evidence = await new Inquiry(machine, own, clock, cancellation).GatherAsync(urls, heard, stored);
+        machine.News.Rivals.Forget(urls.Where(url => evidence.Disputes.All(dispute => dispute.Source?.Url != url)));
+        Act(evidence);
     }
 
     private void Act(Evidence evidence)

@@ -3,7 +3,7 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Tenet.App.CommandLine;
 
-namespace Tenet.App.Setup;
+namespace Tenet.App.Machines;
 
 /// <summary>Finds the address at which others reach this machine. Null means that it cannot tell.</summary>
 internal static class OwnAddress
@@ -15,15 +15,21 @@ internal static class OwnAddress
         AdvertisedHost.Find() ?? (All.Where(static one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal).ToArray() is [var only] ? only.ToString() : null);
 
     /// <summary>False for a typing error, but also behind NAT.</summary>
-    public static bool IsOwn(string host)
+    public static bool IsOwn(string host) => Resolve(host).Any(static address => IPAddress.IsLoopback(address) || All.Contains(address));
+
+    /// <summary>The MAC address of the interface that has this host's address; empty if there is none.</summary>
+    public static string MacOf(string host)
     {
+        IPAddress[] addresses = Resolve(host);
+        bool HasIt(NetworkInterface one) => one.GetIPProperties().UnicastAddresses.Any(own => addresses.Contains(own.Address));
         try
         {
-            return Dns.GetHostAddresses(host).Any(static address => IPAddress.IsLoopback(address) || All.Contains(address));
+            return NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(HasIt)?.GetPhysicalAddress().ToString() ?? "";
         }
-        catch (Exception failure) when (failure is SocketException or ArgumentException)
+        catch (NetworkInformationException)
         {
-            return false;
+            // A hardened unit may forbid netlink.
+            return "";
         }
     }
 
@@ -42,6 +48,18 @@ internal static class OwnAddress
         catch (SocketException)
         {
             return null;
+        }
+    }
+
+    private static IPAddress[] Resolve(string host)
+    {
+        try
+        {
+            return Dns.GetHostAddresses(host);
+        }
+        catch (Exception failure) when (failure is SocketException or ArgumentException)
+        {
+            return [];
         }
     }
 }
