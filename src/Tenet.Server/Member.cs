@@ -189,6 +189,9 @@ public sealed class Member : IAsyncDisposable
 
     internal MemberAddresses Addresses { get; }
 
+    /// <summary>The age of the newest state that a standby is known to have; 0 for any other member.</summary>
+    internal double StandbyLagSeconds => Engine.Tasks.Standby?.LagSeconds ?? 0;
+
     /// <summary>Null if the member has no plan.</summary>
     internal PlanKeeper? Planner { get; }
 

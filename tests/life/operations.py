@@ -355,18 +355,28 @@ class Operator:
     def lose(self, machines, how):
         """They are `off`, `cut off` together with their quorum, or `scattered` without one."""
         voters = self.cluster.voters
+        islands = self.islands(machines) if how == "scattered" else [machines]
         with self.application.paused:
             self.cluster.voters, self.cluster.standby = [], None
         self.cluster.withdraw(Files.all_of(*machines), "replaced")
         if how == "off":
             self.cluster.crash(*machines)
-        for group in [[machine] for machine in machines] if how == "scattered" else [machines]:
+        for group in islands:
             self.network.cut_off(*group)
         if how == "cut off":
             eventually("the old site goes on serving", lambda: self.application.write_elsewhere(voters[0]))
         if how == "scattered":
             for voter in voters:
                 eventually(f"{voter} has no leader", lambda: "no leader" in voter.run("tenetctl", "endpoint", "status")[1])
+
+    def islands(self, machines):
+        """Each voter is alone, except that the standby still reaches its last leader."""
+        def leads(voter):
+            status = json.loads(voter.ctl("endpoint", "status", "-w", "json"))[0]["Status"]
+            return status.get("leader") == status["header"]["member_id"]
+        voters = self.cluster.voters
+        leader = eventually("there is a leader", lambda: next(filter(leads, voters), None))
+        return [[voter] for voter in voters if voter is not leader] + [[leader, *set(machines) - set(voters)]]
 
     @operation(4)
     def restore(self):

@@ -15,6 +15,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
 {
     private const string Certificates = "look after the certificates";
     private const string Questions = "ask the other machines";
+    private const double LagSecondsMax = 5;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UrgentInterval = TimeSpan.FromMilliseconds(100);
@@ -171,10 +172,11 @@ internal sealed class MachineKeeper : IAsyncDisposable
         _isListed = true;
     }
 
+    /// <summary>A standby never learns that its leader has lost the quorum. So it notes the last moment that a quorum has confirmed.</summary>
     private Task NoteServiceAsync()
     {
-        if (_machine.Connected is not null)
-            _machine.Witness.Served.Note(_clock.GetUtcNow());
+        if (_machine.Connected?.StandbyLagSeconds is { } lag and < LagSecondsMax)
+            _machine.Witness.Served.Note(_clock.GetUtcNow().AddSeconds(-lag));
         return Task.CompletedTask;
     }
 }
