@@ -213,12 +213,27 @@ class Operator:
     @operation(3)
     def clone(self):
         original, clone, claims_move = self.dice.choice(self.cluster.members), Machine(self.network), self.chance(0.3)
+        if claims_move and len(self.cluster.members) == 1:
+            self.clone_that_serves(original, clone)
+            return
         did("clone, with init --host" if claims_move else "clone", f"{original} as {clone} at {clone.ip}")
         clone.copy_disk_of(original)
         clone.start(*["init", f"--host={clone.ip}"] * claims_move)
         self.await_verdict([clone], "clone", may_serve=False)
         machine = self.voter()
         self.cluster.expect("status names the clone's address", lambda: re.search(rf"{re.escape(clone.ip)}\b", machine.run("tenetctl", "status")[1]))
+        clone.scrap()
+
+    def clone_that_serves(self, original, clone):
+        """The clone of an only member has a quorum, and records its move before the two meet."""
+        did("clone of the only member, unplugged", f"{original} as {clone}")
+        self.network.cut_off(clone)
+        clone.copy_disk_of(original)
+        clone.start("init", f"--host={clone.ip}", "--backup-url", "")
+        clone.await_setup()
+        self.application.write_elsewhere(clone)
+        clone.plug()
+        self.await_verdict([clone], "clone", may_serve=True)
         clone.scrap()
 
     @operation(1)

@@ -34,6 +34,27 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task Voters_that_have_all_moved_find_each_other_through_the_standby()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed standby = new("far");
+        string token = await first.ServeAsync("init");
+        await second.ServeAsync("join", token);
+        await standby.ServeAsync("join", token, "--standby");
+        await Task.WhenAll(first.ListsAsync("standbys", standby), second.ListsAsync("standbys", standby));
+        foreach (Installed machine in (Installed[])[first, second, standby])
+        {
+            await machine.Member!.KillAsync();
+            machine.Port = Installed.ThreePorts();
+        }
+
+        string[] command = ["init", "--peer", $"127.0.0.1:{standby.Port + 1}"];
+        await Task.WhenAll(standby.ServeAsync("init"), first.ServeAsync(command), second.ServeAsync(command));
+        await ShowsAsync(standby, $"n2, https://127.0.0.1:{second.Port + 1}", "member", "list");
+    }
+
+    [Fact]
     public async Task The_command_that_member_replace_prints_completes_it()
     {
         await using Installed first = new("n1");

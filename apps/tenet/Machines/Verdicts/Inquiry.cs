@@ -34,7 +34,7 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
             Disputes = await Task.WhenAll(disputes.Select(HearAsync)),
             HasLeader = machine.Connected is not null,
             Original = peers.Select(OriginalIn).FirstOrDefault(static url => url is not null),
-            Peers = [.. peers.Where(peer => MoveFrom(peer.Url) is null || peer.Process == machine.Process)],
+            Peers = [.. peers.Where(peer => peer.Process == machine.Process || (MoveFrom(peer.Url) is null && !IsTwin(peer)))],
         };
     }
 
@@ -43,12 +43,15 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
 
     private bool IsForeign(Claim claim) => Claim.FirstOnlyIn([claim], _successions) is not null;
 
+    /// <summary>True for another process of this very machine. Each of the two takes itself for the original, so neither its word nor its record counts.</summary>
+    private bool IsTwin(Answer peer) => peer.Process != machine.Process && Recorded.Equals(own.MachineWith(peer.Key, peer.Response.Machine?.Name ?? NameAt(peer.Url)));
+
+    private string? NameAt(string url) => own.Machines.FirstOrDefault(other => other.PeerUrl == url)?.Name;
+
     private string? OriginalIn(Answer peer)
     {
-        if (peer.Response.Original.Length > 0)
-            return peer.Response.Original;
-        if (!Recorded.HasKey(peer.Key) || peer.Process == machine.Process)
-            return null;
+        if (!IsTwin(peer))
+            return peer.Response.Original.Length > 0 ? peer.Response.Original : null;
         if (peer.Url == Recorded.PeerUrl || peer.Url == machine.News.MovedTo)
             return peer.Url;
 
@@ -78,8 +81,7 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
         OtherMachines others = new(machine.Files, own, clock) { OnceConnected = isPeer && claim is null ? null : BusyTimeout };
         if (await others.AskAsync(url, Request, cancellation) is not { } answer)
             return null;
-        string? name = own.Machines.FirstOrDefault(other => other.PeerUrl == url)?.Name;
-        answer = answer with { IsConnected = name is not null && machine.Connected?.Addresses.ConnectedSince(name) is not null };
+        answer = answer with { IsConnected = NameAt(url) is { } name && machine.Connected?.Addresses.ConnectedSince(name) is not null };
         Claim[] theirs = SuccessionsIn(answer);
         return new Dispute(Claim.FirstOnlyIn(theirs, _successions), Claim.FirstOnlyIn(_successions, theirs), answer);
     }

@@ -12,6 +12,9 @@ internal sealed class News(TimeProvider clock) : IFindingRules
     /// <summary>The peer URLs that are worth a question, with their machines' names. A caller proves nothing until it answers there.</summary>
     public Recent<string, string> Addresses { get; } = new(clock, SomeRounds);
 
+    /// <summary>Where peers have answered that the record has elsewhere, with their names. After all have moved, they find each other only through this machine.</summary>
+    public Recent<string, string> MovedPeers { get; } = new(clock, SomeRounds);
+
     /// <summary>The claims that peers have asked about, by their clusters.</summary>
     public Recent<ulong, Claim> Claims { get; } = new(clock, SomeRounds);
 
@@ -25,13 +28,7 @@ internal sealed class News(TimeProvider clock) : IFindingRules
     public Recent<string, string> Rivals { get; } = new(clock, SomeRounds);
 
     /// <summary>Where a caller says that this machine was moved while this disk was off. It counts if a peer answers there, and not another cluster.</summary>
-    public string? MovedTo { get; private set; }
-
-    public void NoteMove(string url, string name)
-    {
-        MovedTo = url;
-        Addresses.Note(url, name);
-    }
+    public string? MovedTo { get; set; }
 
     public IEnumerable<Symptom> Look() =>
         Clones.All.Select(static clone => Cloned(clone.Key, clone.Value)).Concat(Rivals.All.Keys.Select(Rival)).Select(static finding => new Symptom(finding.OfCluster()));

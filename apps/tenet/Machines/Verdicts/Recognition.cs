@@ -29,12 +29,15 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
         if (shown is null || !(shown.IsOf(record, now) || shown.IsOf(record.OldCa, now)))
             return response;
         (response.Machine, response.IsWaiting) = (machine.Identity(), machine.Connected is null);
+        response.MovedPeers.Add(machine.News.MovedPeers.All);
         if (request.Machine is not { } calling || request.Process == 0 || request.Process == machine.Process)
             return response;
 
         bool isOwnKey = known?.Name == response.Machine.Name;
-        if (claim is not null)
-            NoteClaim(claim, request, response, isOwnKey);
+        if (claim is { IsMove: true } && (isOwnKey || known is null))
+            NoteMove(calling, isAllowed: isOwnKey && response.Testimony == Testimony.Allows);
+        else if (claim is not null)
+            NoteClaim(claim, request, response);
         else if (known is not null && await HasOriginalAsync(known, request, isOwnKey, cancellation))
             response.Original = NoteClone(known, request, caller);
         else if (known?.PeerUrl != calling.PeerUrl)
@@ -48,11 +51,17 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
     private bool Counts(RecordedMachine known, ClusterRecord record) =>
         machine.Running is not { Ready.IsCompleted: true, Machines: var roll } || roll.Applied?.Revision != record.Revision || roll.Counts(known);
 
-    private void NoteClaim(Claim claim, JoinRequest request, JoinResponse response, bool isOwnKey)
+    /// <summary>The caller may have become another cluster, which only its answer shows.</summary>
+    private void NoteMove(RecordedMachine calling, bool isAllowed)
     {
-        if (claim.IsMove && isOwnKey && response.Testimony == Testimony.Allows)
-            machine.News.NoteMove(request.Machine.PeerUrl, request.Machine.Name);
-        else if (!claim.IsMove && response.Record.Ca is not null && !request.Claim.IsPassedOn)
+        if (isAllowed)
+            machine.News.MovedTo = calling.PeerUrl;
+        machine.News.Addresses.Note(calling.PeerUrl, calling.Name);
+    }
+
+    private void NoteClaim(Claim claim, JoinRequest request, JoinResponse response)
+    {
+        if (!claim.IsMove && response.Record.Ca is not null && !request.Claim.IsPassedOn)
             machine.News.Claims.Note(claim.Succession.ClusterId, claim with { IsPassedOn = true });
     }
 

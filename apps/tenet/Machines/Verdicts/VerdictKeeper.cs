@@ -142,7 +142,12 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
             _ownUrls[peer.Url] = true;
         if (peer.Revision > own.Revision)
             machine.Keep(peer.Response.Record);
-        if (peer.Response.Machine is { } there && machine.Record?.MachineWith(peer.Key, there.Name) is { } known)
-            machine.Running?.Addresses.Redirect(known.Name, there.PeerUrl);
+        foreach ((string url, string name) in peer.Response.MovedPeers.Where(_ => machine.Connected is null))
+            machine.News.Addresses.Note(url, name);
+        if (peer.Response.Machine is not { } there || machine.Record?.MachineWith(peer.Key, there.Name) is not { } known)
+            return;
+        machine.Running?.Addresses.Redirect(known.Name, there.PeerUrl);
+        if (there.PeerUrl != known.PeerUrl && peer.Process != machine.Process)
+            machine.News.MovedPeers.Note(there.PeerUrl, known.Name);
     }
 }
