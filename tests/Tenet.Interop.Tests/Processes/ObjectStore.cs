@@ -48,12 +48,19 @@ internal sealed class ObjectStore : IAsyncDisposable
             return made.IsSuccessStatusCode || complaint.Note(_program.Log);
         });
 
-        // In its first 15 seconds, the store makes no volume, and lets each write through S3 wait.
-        await Eventually.TrueAsync("the bucket has a volume", async complaint =>
-        {
-            using HttpResponseMessage assigned = await _http.GetAsync(new Uri($"http://127.0.0.1:{_ports["master"].Http}/dir/assign?collection=bucket"));
-            return assigned.IsSuccessStatusCode || complaint.Note(await assigned.Content.ReadAsStringAsync());
-        });
+        // The store takes its first write at once. Then it has a volume, counts as warming up, and lets the next writes wait for up to 15 seconds.
+        await AwaitWriteAsync();
+        await AwaitWriteAsync();
+    }
+
+    private async Task AwaitWriteAsync()
+    {
+        string[] signed = ["--silent", "--fail-with-body", "--noproxy", "*", "--max-time", "2", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", $"tenet:{Secret}"];
+        string[] write = ["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "--request", "PUT", "--data", "x", $"http://127.0.0.1:{_ports["s3"].Http}/bucket/ready"];
+        await Eventually.TrueAsync(
+            "the bucket takes a write",
+            async complaint => await Tool.RunAsync("curl", [.. signed, .. write]) is var result && (result.ExitCode == 0 || complaint.Note($"{result}")),
+            TimeSpan.FromMinutes(1));
     }
 
     /// <summary>Adds an object to the archive's place, as another program would.</summary>
