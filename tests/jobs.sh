@@ -85,7 +85,8 @@ long setup           300s  project=Interop needs='native etcd' tests='.Setup.Bad
 long credentials     240s  project=Interop needs='native etcd' tests=.Setup.CredentialTests. reads='docs/operations/credentials.md eng/get-released.sh'
 long lost-clusters   240s  project=Interop needs='native etcd s3 faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
-long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh
+# The released tenetctl gives its first renewal five seconds, and spends them in the JIT compiler on a busy machine.
+long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh alone=yes
 long life            300s  command='tests/life/run.sh 7 10 18 19' needs=native reads='tests/life tests/gray/lab.py' alone=yes
 long life-upgrade    300s  command='tests/life/run.sh upgrade-files upgrade-mixed' needs=native reads='tests/life tests/gray/lab.py eng/get-released.sh' alone=yes
 long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
