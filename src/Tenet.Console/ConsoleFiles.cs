@@ -2,7 +2,7 @@ using System.Collections.Specialized;
 using System.Text;
 using System.Text.Json;
 using System.Web;
-using Tenet.WebConsole.KeyFiles;
+using Tenet.Undo.KeyFiles;
 
 namespace Tenet.WebConsole;
 

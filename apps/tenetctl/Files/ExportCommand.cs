@@ -5,9 +5,9 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
 using Tenet.Ctl.Times;
+using Tenet.Undo.KeyFiles;
 using Tenet.Undo.Moments;
 using Tenet.Undo.Selecting;
-using Tenet.WebConsole.KeyFiles;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Files;

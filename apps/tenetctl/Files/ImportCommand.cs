@@ -5,8 +5,8 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
 using Tenet.Undo;
+using Tenet.Undo.KeyFiles;
 using Tenet.Undo.Plans;
-using Tenet.WebConsole.KeyFiles;
 
 namespace Tenet.Ctl.Files;
 

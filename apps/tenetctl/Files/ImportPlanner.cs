@@ -9,8 +9,8 @@ using Tenet.Ctl.Output;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Undo.Changes;
+using Tenet.Undo.KeyFiles;
 using Tenet.Undo.Plans;
-using Tenet.WebConsole.KeyFiles;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Files;

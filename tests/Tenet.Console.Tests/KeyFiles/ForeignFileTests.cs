@@ -1,6 +1,6 @@
 using System.Text;
 using Tenet.Foundation.Randomness;
-using Tenet.WebConsole.KeyFiles;
+using Tenet.Undo.KeyFiles;
 
 namespace Tenet.WebConsole.Tests.KeyFiles;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Tenet.WebConsole.KeyFiles;
+using Tenet.Undo.KeyFiles;
 
 namespace Tenet.WebConsole.Tests.KeyFiles;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Tenet.WebConsole.KeyFiles;
+using Tenet.Undo.KeyFiles;
 
 namespace Tenet.WebConsole.Tests.KeyFiles;
 

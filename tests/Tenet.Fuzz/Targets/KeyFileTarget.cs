@@ -1,7 +1,7 @@
 using System.Text;
 using Tenet.Foundation.Randomness;
 using Tenet.TestSupport.Mutation;
-using Tenet.WebConsole.KeyFiles;
+using Tenet.Undo.KeyFiles;
 
 namespace Tenet.Fuzz.Targets;
 

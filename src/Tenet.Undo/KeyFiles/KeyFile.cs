@@ -1,4 +1,4 @@
-namespace Tenet.WebConsole.KeyFiles;
+namespace Tenet.Undo.KeyFiles;
 
 /// <summary>What a file of keys means (docs/operations/export.md).</summary>
 /// <param name="Entries">The keys in the order of the file. No key is empty, and none is there twice.</param>

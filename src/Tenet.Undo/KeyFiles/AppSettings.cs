@@ -3,7 +3,7 @@ using System.Text;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.WebConsole.KeyFiles;
+namespace Tenet.Undo.KeyFiles;
 
 /// <summary>Reads nested JSON as keys from which Tenet.Extensions.Configuration gives the values that .NET gives for the file itself.</summary>
 /// <param name="events">JSON, whose reader limits the depth.</param>

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Text.Unicode;
 
-namespace Tenet.WebConsole.KeyFiles;
+namespace Tenet.Undo.KeyFiles;
 
 /// <summary>What a value that begins with <c>base64:</c> is.</summary>
 internal enum MarkMeaning

@@ -3,7 +3,7 @@ using System.Text.Json;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.WebConsole.KeyFiles;
+namespace Tenet.Undo.KeyFiles;
 
 /// <summary>Reads a file of keys, in any form that import takes (docs/operations/export.md). It gives all that the file means, or refuses it.</summary>
 internal sealed class KeyFileReader
