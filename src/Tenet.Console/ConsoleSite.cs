@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using System.Collections.Frozen;
 using System.IO.Compression;
 using System.Net;
 using System.Text;
+using Tenet.Json;
 
 namespace Tenet.WebConsole;
 
@@ -36,14 +36,6 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
     private const string Page = "index.html";
     private const string LastSlash = "last-slash.js";
     private const string OtherMembers = Root + "at/";
-
-    /// <summary>The calls of the gateway that change nothing.</summary>
-    private static readonly FrozenSet<string> Reads = FrozenSet.Create(
-        StringComparer.Ordinal,
-        "/v3/kv/range", "/v3/watch", "/v3/lease/timetolive", "/v3/lease/leases", "/v3/cluster/member/list", "/v3/maintenance/status", "/v3/maintenance/hashkv",
-        "/v3/maintenance/snapshot", "/v3/auth/status", "/v3/auth/authenticate", "/v3/auth/user/get", "/v3/auth/user/list", "/v3/auth/role/get", "/v3/auth/role/list",
-        "/v3/tenet/usage/top", "/v3/tenet/usage/space", "/v3/tenet/usage/events", "/v3/tenet/backup/status", "/v3/tenet/status/report",
-        "/v3/tenet/history/revision-at", "/v3/tenet/history/times", "/v3/tenet/history/archived-range", "/v3/tenet/history/changes");
 
     private readonly ConcurrentDictionary<string, ConsoleReply> _files = new(StringComparer.Ordinal);
 
@@ -88,14 +80,14 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
         if (isFile && !request.IsFromPage)
             return request.Method is "GET" or "HEAD" ? File(request.Path[Root.Length..]) : null;
         string call = CallOf(request.Path, out _);
-        bool changes = call == Write || (call.StartsWith("/v3", StringComparison.Ordinal) && !Reads.Contains(call));
+        bool changes = call == Write || (call.StartsWith("/v3", StringComparison.Ordinal) && !IsRead(call));
         return mode == ConsoleMode.Read && changes
             ? ConsoleReply.Refusal(403, 7, "This console is read-only. To change data, start tenet with --console=write, or tenetctl console with --write.")
             : null;
     }
 
     /// <summary>Whether a call changes nothing, so that it can be sent again.</summary>
-    public static bool IsRead(string call) => Reads.Contains(call);
+    public static bool IsRead(string call) => GatewayBindings.IsRead(call);
 
     /// <summary>The call that a path stands for, and the id of the member that is to answer it: <c>/console/at/ID/v3/…</c>. The id is empty for this member.</summary>
     public static string CallOf(string path, out string member)

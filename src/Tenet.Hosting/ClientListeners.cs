@@ -1,10 +1,10 @@
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Protocol.Calls;
 using Tenet.Rpc;
 using Tenet.Rpc.Http;
 using Tenet.Server;
 using Tenet.Server.Audit;
-using Tenet.Server.Requests;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;

@@ -11,10 +11,10 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Http;
 using Tenet.Server;
-using Tenet.Server.Requests;
 using Tenet.State.Members;
 using Tenet.Transport.Tls;
 using Tenet.WebConsole;
@@ -24,6 +24,8 @@ namespace Tenet.Hosting;
 /// <summary>The console on a member's client addresses.</summary>
 internal sealed class ConsoleAtMember : IDisposable
 {
+    private static readonly HashSet<string> Forwarded = [.. Routes.Methods.Where(static route => route.IsForwarded).Select(static route => route.Json!)];
+
     private readonly ConsoleSite _site;
     private readonly string _name;
     private readonly Member _member;
@@ -103,10 +105,8 @@ internal sealed class ConsoleAtMember : IDisposable
             _calls.Value.Dispose();
     }
 
-    /// <summary>The names must match exactly, because the path is parsed again as a URL. A snapshot is left out: it would be held in memory as a whole.</summary>
-    private static bool IsForwarded(string call) => call is "/v3/maintenance/status" or "/v3/maintenance/defragment" or "/v3/maintenance/transfer-leadership"
-        or "/v3/maintenance/alarm" or "/v3/maintenance/hash" or "/v3/maintenance/hashkv" or "/v3/maintenance/downgrade"
-        or "/v3/tenet/usage/top" or "/v3/tenet/usage/events" or "/v3/tenet/backup/status" or "/v3/tenet/status/report";
+    /// <summary>The names must match exactly, because the path is parsed again as a URL.</summary>
+    private static bool IsForwarded(string call) => Forwarded.Contains(call);
 
     private async ValueTask<ConsoleReply?> RefusalAsync(IFeatureCollection features, string path)
     {

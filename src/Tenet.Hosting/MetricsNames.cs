@@ -1,3 +1,4 @@
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Http;
 using Tenet.Server;

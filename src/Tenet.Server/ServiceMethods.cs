@@ -5,7 +5,6 @@ using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
 using Tenet.Protocol.V3lockpb;
 using Tenet.Server.Gate;
-using Tenet.Server.Requests;
 using Tenet.State.Mvcc;
 using Tenet.State.Watch;
 

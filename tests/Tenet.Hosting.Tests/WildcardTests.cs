@@ -1,8 +1,8 @@
 using Tenet.Hosting.Tests.Access;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Requests;
 
 namespace Tenet.Hosting.Tests;
 

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Requests;
@@ -208,7 +209,7 @@ public sealed class RefusalTests
     public void Callers_cannot_fill_the_metrics_with_invented_API_versions()
     {
         using TestMember member = TestMember.Started();
-        var status = member.Member.Gate.Unary<StatusRequest, StatusResponse>(Requests.Routes.Status, member.Member.Maintenance.Status);
+        var status = member.Member.Gate.Unary<StatusRequest, StatusResponse>(Routes.Status, member.Member.Maintenance.Status);
         foreach (string version in Enumerable.Range(0, 1_000).Select(static minor => $"3.{minor}").Prepend(new string('9', 100_000)).Append("3.5"))
         {
             member.Call.Headers["client-api-version"] = version;

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
-using Tenet.Server.Requests;
+using Tenet.Protocol.Calls;
 
 namespace Tenet.Peer.Serving;
 

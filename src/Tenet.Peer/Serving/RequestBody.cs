@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation;
-using Tenet.Server.Requests;
+using Tenet.Protocol.Calls;
 
 namespace Tenet.Peer.Serving;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Calls;
 
 namespace Tenet.Protocol.Accounting;
 
@@ -29,6 +30,8 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
     private const long OverflowBytesMax = 64 << 10;
 
     private const string HealthCheck = "/grpc.health.v1.Health/Check";
+
+    private static readonly HashSet<string> Lasting = [.. Routes.Methods.Where(static route => route.KeepsConnection).Select(static route => route.Path)];
 
     /// <summary>A connection that never had a lease or a watch, and has made no call for so long, gives its slot to one that asks for them.</summary>
     private static readonly TimeSpan UnusedTime = TimeSpan.FromMinutes(1);
@@ -101,7 +104,7 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
                 _addresses.OnHealthCheck(slot.Address);
         }
 
-        if (!IsLasting(method))
+        if (!Lasting.Contains(method))
             return true;
         while (TakeUnusedFor(slot) is { } unused)
             unused.Close();
@@ -154,10 +157,6 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
             NoteRefusal(slot);
         }
     }
-
-    private static bool IsLasting(string method) => method
-        is "/etcdserverpb.Watch/Watch" or "/etcdserverpb.Lease/LeaseGrant" or "/etcdserverpb.Lease/LeaseKeepAlive"
-        or "/v3lockpb.Lock/Lock" or "/v3electionpb.Election/Campaign" or "/v3electionpb.Election/Observe";
 
     /// <summary>Frees a slot if a connection in a reserve needs one. So a program that leaks connections does not keep others out.</summary>
     private ConnectionSlot? TakeUnusedFor(ConnectionSlot asking)

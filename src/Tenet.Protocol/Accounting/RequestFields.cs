@@ -1,9 +1,7 @@
 using System.Buffers;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
-using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Reflection;
-using Tenet.Protocol.Tenetpb;
-using Tenet.Protocol.V3electionpb;
 
 namespace Tenet.Protocol.Accounting;
 
@@ -27,19 +25,6 @@ internal static class RequestFields
     /// <summary>The parser refuses a message that is nested more deeply.</summary>
     private const int DepthMax = 100;
 
-    private enum Shape
-    {
-        Flat,
-        Transaction,
-        Operation,
-        Watch,
-        MessageInField1,
-        MessageInField2,
-        MessageInField3,
-        MessageInField4,
-        MessageInField5,
-    }
-
     /// <summary>Checks that a request fits into memory.</summary>
     /// <param name="request">The encoded request.</param>
     /// <param name="call">Its call.</param>
@@ -50,7 +35,7 @@ internal static class RequestFields
         if (request.Length < LengthMin)
             return null;
         SequenceReader<byte> reader = new(request);
-        long bytes = FieldBytes * Count(ref reader, request.Length, ShapeOf<T>(), depth: 0);
+        long bytes = FieldBytes * Count(ref reader, request.Length, Known<T>.Nesting, depth: 0);
         if (bytes > RefusedMin && bytes > call.Budget.ReservationMax)
             return LimitErrors.TooManyFields;
         if (bytes > RefusedMin && !call.Budget.HasFree(call.Caller, bytes))
@@ -60,30 +45,16 @@ internal static class RequestFields
         return null;
     }
 
-    private static Shape ShapeOf<T>() =>
-        typeof(T) == typeof(TxnRequest) ? Shape.Transaction
-        : typeof(T) == typeof(WatchRequest) ? Shape.Watch
-        : typeof(T) == typeof(ProclaimRequest) || typeof(T) == typeof(ResignRequest) ? Shape.MessageInField1
-        : typeof(T) == typeof(RevisionAtRequest) || typeof(T) == typeof(BackupStatusRequest) ? Shape.MessageInField1
-        : typeof(T) == typeof(AuthRoleGrantPermissionRequest) ? Shape.MessageInField2
-        : typeof(T) == typeof(AuthUserAddRequest) ? Shape.MessageInField3
-        : typeof(T) == typeof(ArchivedRangeRequest) ? Shape.MessageInField4
-        : typeof(T) == typeof(ServerReflectionRequest) ? Shape.MessageInField5
-        : Shape.Flat;
-
-    /// <returns>The shape of the message in a field; null if the field has no message.</returns>
-    private static Shape? Inside(Shape outer, ulong field) => (outer, field) switch
+    private static Nesting NestingOf(Type request)
     {
-        (Shape.Transaction, 2 or 3) => Shape.Operation,
-        (Shape.Operation, 4) => Shape.Transaction,
-        (Shape.Operation or Shape.Watch, 1 or 2 or 3) => Shape.Flat,
-        (Shape.Transaction or Shape.MessageInField1, 1) or (Shape.MessageInField2, 2) or (Shape.MessageInField3, 3) => Shape.Flat,
-        (Shape.MessageInField4, 4) or (Shape.MessageInField5, 5) => Shape.Flat,
-        _ => null,
-    };
+        // gRPC's own services have no rows with types.
+        if (request == typeof(ServerReflectionRequest))
+            return Nesting.In(ServerReflectionRequest.FileContainingExtensionFieldNumber);
+        return Routes.Methods.FirstOrDefault(route => route.RequestType == request)?.Nesting ?? Nesting.None;
+    }
 
     /// <summary>Counts the fields up to an offset. It stops at damage, where the parser stops too.</summary>
-    private static long Count(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
+    private static long Count(ref SequenceReader<byte> reader, long end, Nesting nesting, int depth)
     {
         long fields = 0;
         for (; reader.Consumed < end && depth <= DepthMax; fields++)
@@ -92,7 +63,7 @@ internal static class RequestFields
             ulong tag = (uint)ReadVarint(ref reader);
             long length = Math.Min(ReadLength(ref reader, wireType: tag % 8), reader.Remaining);
             long next = reader.Consumed + length;
-            if (tag % 8 == 2 && Inside(shape, tag / 8) is { } inner)
+            if (tag % 8 == 2 && nesting.Inside(tag / 8) is { } inner)
                 fields += Count(ref reader, next, inner, depth + 1);
             reader.Advance(Math.Max(0, next - reader.Consumed));
         }
@@ -118,5 +89,11 @@ internal static class RequestFields
         }
 
         return value;
+    }
+
+    /// <summary>The table is searched once for each type of request.</summary>
+    private static class Known<T>
+    {
+        public static readonly Nesting Nesting = NestingOf(typeof(T));
     }
 }

@@ -1,10 +1,6 @@
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
 using Tenet.Client.Calls;
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Etcdserverpb;
-using Tenet.Protocol.V3electionpb;
-using Tenet.Protocol.V3lockpb;
 
 namespace Tenet.Proxy.Calls;
 
@@ -45,35 +41,24 @@ internal static class MethodRows
     public static IReadOnlyList<Method> Complete(IReadOnlyList<Method> own, Upstream upstream, Action changed)
     {
         HashSet<string> taken = [.. own.Select(static method => method.Path)];
-        List<Method> all = [.. own];
-        IEnumerable<MethodDescriptor> described = new[] { RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor }
-            .SelectMany(static file => file.Services)
-            .SelectMany(static service => service.Methods);
-        foreach (MethodDescriptor method in described)
-        {
-            string path = $"/{method.Service.FullName}/{method.Name}";
-            if (!taken.Contains(path))
-                all.Add(Passed(path, method, upstream, changed));
-        }
-
-        return all;
+        IEnumerable<MethodRoute> others = Routes.Methods.Where(route => !route.IsOwn && !taken.Contains(route.Path));
+        return [.. own, .. others.Select(route => Passed(route, upstream, changed))];
     }
 
-    private static Method Passed(string path, MethodDescriptor method, Upstream upstream, Action changed)
+    private static Method Passed(MethodRoute route, Upstream upstream, Action changed)
     {
+        string path = route.Path;
         ClientMethod<RawMessage, RawMessage> raw = new(path, RawCodec.Instance, RawCodec.Instance);
-        // Calls that wait for other clients or never end.
-        bool endless = method.Name is "Lock" or "Campaign" or "Observe";
-        if (method.IsServerStreaming)
+        if (route.Describe().IsServerStreaming)
         {
             return new ServerStreamMethod<RawMessage, RawMessage>(
                 path, RawCodec.Instance, RawCodec.Instance, (request, output, context) => upstream.StreamAsync(raw, request, output, Caller.Of(context), context.Cancellation))
             {
-                Endless = endless,
+                Endless = route.IsEndless,
             };
         }
 
-        if (!Changing.Contains(method.Service.FullName))
+        if (!Changing.Contains(route.Service))
             return Piecewise(raw, (request, context) => upstream.BeginAsync(raw, request, Caller.Of(context), context.Account, context.Cancellation));
 
         return new UnaryMethod<RawMessage, RawMessage>(path, RawCodec.Instance, RawCodec.Instance, async (request, context) =>
@@ -88,7 +73,7 @@ internal static class MethodRows
             }
         })
         {
-            Endless = endless,
+            Endless = route.IsEndless,
         };
     }
 }

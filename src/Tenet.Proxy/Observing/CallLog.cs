@@ -2,9 +2,6 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Etcdserverpb;
-using Tenet.Protocol.V3electionpb;
-using Tenet.Protocol.V3lockpb;
 using Tenet.Proxy.Calls;
 
 namespace Tenet.Proxy.Observing;
@@ -13,10 +10,7 @@ namespace Tenet.Proxy.Observing;
 internal sealed class CallLog(ILog log) : ICallObserver
 {
     private static readonly Dictionary<string, MethodDescriptor> Described =
-        new[] { RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor }
-            .SelectMany(static file => file.Services)
-            .SelectMany(static service => service.Methods)
-            .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}");
+        Routes.Methods.Where(static route => !route.IsOwn).ToDictionary(static route => route.Path, static route => route.Describe());
 
     public void Received(CallContext context, object? message, Exception? failure)
     {

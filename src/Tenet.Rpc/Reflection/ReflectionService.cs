@@ -1,11 +1,8 @@
 using Google.Protobuf.Reflection;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
-using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Health;
 using Tenet.Protocol.Reflection;
-using Tenet.Protocol.V3electionpb;
-using Tenet.Protocol.V3lockpb;
 
 namespace Tenet.Rpc.Reflection;
 
@@ -27,12 +24,8 @@ public sealed class ReflectionService
     public ReflectionService(IReadOnlyList<Method> methods)
     {
         _services = [.. methods.Select(static method => method.Service).Concat(Methods.Select(static method => method.Service)).Distinct().Order(StringComparer.Ordinal)];
-        Add(RangeRequest.Descriptor.File);
-        Add(LockRequest.Descriptor.File);
-        Add(CampaignRequest.Descriptor.File);
-        Add(Protocol.Tenetpb.TopRequest.Descriptor.File);
-        Add(Protocol.Tenetpb.BackupPoint.Descriptor.File);
-        Add(Protocol.Tenetpb.Moment.Descriptor.File);
+        foreach (MethodRoute route in Routes.Methods)
+            Add(route.Describe().File);
         Add(HealthCheckRequest.Descriptor.File);
         Add(ServerReflectionRequest.Descriptor.File);
     }

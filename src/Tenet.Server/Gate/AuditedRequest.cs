@@ -2,6 +2,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
@@ -11,24 +12,22 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.Server.Gate;
 
-/// <summary>What the audit log says about a request. Each field is named here, so a value, password or token cannot get into a line.</summary>
+/// <summary>What the audit log says about a request. Each field is named here or in its route, so a value, password or token cannot get into a line.</summary>
 internal static class AuditedRequest
 {
     /// <summary>True if the request reads a key with one of the prefixes.</summary>
-    public static bool Reads(IMessage? request, IReadOnlyList<byte[]> prefixes) => prefixes.Count > 0 && request switch
+    public static bool Reads(Route route, IMessage? request, IReadOnlyList<byte[]> prefixes) => prefixes.Count > 0 && request switch
     {
         RangeRequest range => Touches(range.Key, range.RangeEnd, prefixes),
         WatchCreateRequest watch => Touches(watch.Key, watch.RangeEnd, prefixes),
         ChangesRequest changes => Touches(changes.Key, changes.RangeEnd, prefixes),
-        LeaderRequest leader => Overlaps(leader.Name, prefixes),
-        SpaceRequest space => Overlaps(space.Prefix, prefixes),
         TxnRequest txn => txn.Compare.Any(compare => Touches(compare.Key, compare.RangeEnd, prefixes))
-            || txn.Success.Concat(txn.Failure).Any(operation => Reads((IMessage?)operation.RequestRange ?? operation.RequestTxn, prefixes)),
-        _ => false,
+            || txn.Success.Concat(txn.Failure).Any(operation => Reads(route, (IMessage?)operation.RequestRange ?? operation.RequestTxn, prefixes)),
+        _ => route.AuditedPrefixOf(request) is { } prefix && Overlaps(prefix, prefixes),
     };
 
     /// <summary>Adds the fields of a request, and those of its response that say what has changed.</summary>
-    public static void Write(AuditLine line, IMessage? request, object? response)
+    public static void Write(AuditLine line, Route route, IMessage? request, object? response)
     {
         switch (request)
         {
@@ -39,6 +38,10 @@ internal static class AuditedRequest
                 WriteKeys(line, request, response);
                 WriteUsers(line, request);
                 WriteCluster(line, request, response);
+                if (route.AuditedPrefixOf(request) is { } prefix)
+                    WriteRange(line, prefix, ByteString.Empty);
+                if (route.AuditedDetailOf(request) is { } detail)
+                    line.Text("detail"u8, detail);
                 break;
         }
     }
@@ -111,10 +114,6 @@ internal static class AuditedRequest
         CampaignRequest campaign => (response as CampaignResponse)?.Leader.Key ?? campaign.Name,
         ProclaimRequest proclaim => proclaim.Leader?.Key,
         ResignRequest resign => resign.Leader?.Key,
-        LeaderRequest leader => leader.Name,
-        SpaceRequest space => space.Prefix,
-        PrefixQuota quota => quota.Prefix,
-        DeleteQuotaRequest quota => quota.Prefix,
         _ => null,
     };
 
@@ -159,11 +158,6 @@ internal static class AuditedRequest
             MoveLeaderRequest move => (move.TargetID, null),
             AlarmRequest alarm => (alarm.MemberID, $"{alarm.Action} {alarm.Alarm}".ToLowerInvariant()),
             DowngradeRequest downgrade => (null, $"{downgrade.Action} {downgrade.Version}".ToLowerInvariant()),
-            PrefixQuota quota => (null, $"{quota.Bytes} bytes, {quota.Keys} keys"),
-            IssueRequest issue => (null, issue.User),
-            RevokeRequest revoke => (null, revoke.User),
-            RevokeTokenRequest revoke => (null, revoke.Id),
-            DisconnectRequest disconnect => (null, disconnect.Caller.ToStringUtf8()),
             _ => ((ulong?)null, (string?)null),
         };
         if (id is { } target)

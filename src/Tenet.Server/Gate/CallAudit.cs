@@ -40,7 +40,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     public bool Wants(Route route, IMessage? request) => ClassOf(route, request) switch
     {
         AuditClass.None => false,
-        AuditClass.Read => AuditedRequest.Reads(request, log.Options.ReadPrefixes),
+        AuditClass.Read => AuditedRequest.Reads(route, request, log.Options.ReadPrefixes),
         _ => true,
     };
 
@@ -54,7 +54,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     public async ValueTask RecordBeforeAsync(Route route, IMessage? request, CallContext context)
     {
         AuditLine line = Begin(route, request, context.Account, UserOf(context), "pending");
-        AuditedRequest.Write(line, request, response: null);
+        AuditedRequest.Write(line, route, request, response: null);
         if (!await log.WriteAsync(line.End()))
             throw LimitErrors.NotAudited.ToException();
     }
@@ -73,7 +73,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
             line.Json.WriteNumber("revision"u8, revision);
         if (account.FirstWritten != account.Written && RevisionOf(account.FirstWritten) is { } first)
             line.Json.WriteNumber("first_revision"u8, first);
-        AuditedRequest.Write(line, request, route.Path == Routes.Txn.Path || route.Path == Routes.DeleteRange.Path ? account.Written : response);
+        AuditedRequest.Write(line, route, request, route.Path == Routes.Txn.Path || route.Path == Routes.DeleteRange.Path ? account.Written : response);
         log.Write(line.End(), isRefusal: outcome == Denied);
     }
 
@@ -86,7 +86,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         AuditLine line = Begin(Routes.Watch, request, context.Account, UserOf(context), refusal is null ? "ok" : Denied);
         if (refusal is not null)
             line.Text("error"u8, refusal.Message);
-        AuditedRequest.Write(line, request, response: null);
+        AuditedRequest.Write(line, Routes.Watch, request, response: null);
         if (refusal is null && log.Options.IsStrict)
             return await log.WriteAsync(line.End()) ? null : LimitErrors.NotAudited;
         log.Write(line.End(), isRefusal: refusal is not null);
@@ -98,7 +98,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     {
         AuditLine line = Begin(route, watcher, account, user, Denied);
         line.Text("error"u8, EtcdErrors.PermissionDenied.Message);
-        AuditedRequest.Write(line, watcher, response: null);
+        AuditedRequest.Write(line, route, watcher, response: null);
         log.Write(line.End(), isRefusal: true);
     }
 

@@ -5,7 +5,6 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -60,7 +59,7 @@ internal sealed class CallGate(
         {
             if (request is null && IsLearner(cluster.Current))
                 await Task.Delay(LearnerRefusals.StreamDelay, member.Clock, context.Cancellation);
-            Enter(context, "stream", request);
+            Enter(route, context, "stream", request);
             bool needsLeader = RequireLeader(context);
             if (request is null)
                 requests.Access.IdentifyEarly(context);
@@ -105,13 +104,12 @@ internal sealed class CallGate(
         return null;
     }
 
-    private bool IsAllowedForLearner(string type, IMessage? request) => request switch
+    private bool IsAllowedForLearner(Route route, IMessage? request) => route.AtLearner switch
     {
-        RangeRequest range => range.Serializable && type == "unary",
-
-        // A standby stays a learner, and commands for all members must not fail for as long.
-        DefragmentRequest or HashKVRequest => member.Options.IsStandby,
-        _ => request is StatusRequest or SnapshotRequest or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest or BackupStatusRequest,
+        AtLearner.Served => true,
+        AtLearner.IfSerializable => request is RangeRequest { Serializable: true },
+        AtLearner.IfStandby => member.Options.IsStandby,
+        _ => false,
     };
 
     private async Task WithLeaderAsync(Route route, CallContext context, Func<CallContext, Task> handler)
@@ -144,8 +142,8 @@ internal sealed class CallGate(
             try
             {
                 // A member that refuses all else still says why. But without its database it knows no users, and would take everybody for root.
-                if (request is not ReportRequest || !healing.HasDatabase || state.Stopping)
-                    Enter(context, "unary", request);
+                if (!route.IsAlwaysAnswered || !healing.HasDatabase || state.Stopping)
+                    Enter(route, context, "unary", request);
                 RequireLeader(context);
                 if (isAudited && audit!.IsStrictFor(route, request))
                     await audit.RecordBeforeAsync(route, request, context);
@@ -193,7 +191,7 @@ internal sealed class CallGate(
         }
     }
 
-    private void Enter(CallContext context, string type, IMessage? request)
+    private void Enter(Route route, CallContext context, string type, IMessage? request)
     {
         if (state.Stopping)
             throw EtcdErrors.Stopped.ToException();
@@ -206,7 +204,7 @@ internal sealed class CallGate(
             throw EtcdErrors.NotCapable.ToException();
 
         string version = context.RequestHeader(ApiVersionHeader) ?? "unknown";
-        if (IsLearner(members) && !IsAllowedForLearner(type, request))
+        if (IsLearner(members) && !IsAllowedForLearner(route, request))
             throw (request is null ? MemberErrors.StreamNeedsVoter : LearnerRefusals.OfCall(version, members.ClusterVersion)).ToException();
         if (version.Contains('\uFFFD', StringComparison.Ordinal))
             throw EtcdErrors.InvalidClientApiVersion.ToException();

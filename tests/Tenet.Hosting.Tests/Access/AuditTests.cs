@@ -2,11 +2,11 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.V3lockpb;
 using Tenet.Server.Audit;
-using Tenet.Server.Requests;
 using static Tenet.Hosting.Tests.Access.GuardedMember;
 
 namespace Tenet.Hosting.Tests.Access;

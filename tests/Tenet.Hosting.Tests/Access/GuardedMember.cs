@@ -2,10 +2,10 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server;
 using Tenet.Server.Audit;
-using Tenet.Server.Requests;
 
 namespace Tenet.Hosting.Tests.Access;
 

@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Tenet.Client;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.V3lockpb;
-using Tenet.Server.Requests;
 using static Tenet.Hosting.Tests.Access.GuardedMember;
 
 namespace Tenet.Hosting.Tests.Access;

@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Tenet.Hosting.Tests.Access;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server.Requests;
 using Tenet.TestSupport.Http2;
 using static Tenet.Hosting.Tests.Overload.LimitedMember;
 

@@ -4,6 +4,7 @@ using Google.Protobuf.Reflection;
 using Tenet.Foundation.Randomness;
 using Tenet.Json;
 using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
 using Tenet.Rpc.Gateway;
@@ -116,10 +117,8 @@ public class JsonWritingTests
     [Fact]
     public void Every_method_of_the_protos_has_its_path_but_the_streamed_range_and_Tenets_own_commands()
     {
-        string[] without = [.. GatewayBindings.Methods.Keys.Except(GatewayBindings.ByPath.Values).Order()];
-        string[] quotas = ["/tenetpb.Quotas/Delete", "/tenetpb.Quotas/List", "/tenetpb.Quotas/Set"];
-        string[] pki = ["CheckRevoke", "CreateToken", "Issue", "Retire", "Revoke", "RevokeToken", "Rotate", "Status"];
-        Assert.Equal(["/etcdserverpb.KV/RangeStream", "/tenetpb.Backup/Copy", .. pki.Select(static name => $"/tenetpb.Pki/{name}"), .. quotas, "/tenetpb.Usage/Disconnect"], without);
+        Assert.Same(Routes.RangeStream, Assert.Single(Routes.Methods, static route => route is { IsOwn: false, Json: null }));
+        Assert.DoesNotContain(Routes.Methods, static route => route is { IsOwn: true, IsRead: false, Json: not null });
         Assert.Equal(51, GatewayBindings.All.Count);
         Assert.All(GatewayBindings.All, binding => Assert.True(GatewayBindings.Methods.ContainsKey(binding.Method), binding.Method));
     }

@@ -8,7 +8,7 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Rpc.Tests.Limits;
 
-/// <summary><see cref="RequestFields"/> lists by hand where requests have nested messages. This compares the list with the .proto files.</summary>
+/// <summary>The <c>Nesting</c> of each row in <c>Routes</c> says where its request has nested messages. This compares that with the .proto files.</summary>
 public sealed class RequestFieldsTests : ICallOwner
 {
     /// <summary>Enough for a put in a transaction in a transaction, and its fields.</summary>

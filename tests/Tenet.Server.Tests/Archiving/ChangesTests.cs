@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;

@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -166,8 +167,8 @@ public sealed class ProofTests : ArchiveTestBase
         member.RunFor(2 * Interval);
         EtcdError[] refusals =
         [
-            member.Refused(() => member.Member.Gate.Unary<BackupStatusRequest, BackupStatusResponse>(Requests.Routes.BackupStatus, member.Member.Backup.Status)(new(), member.Call)),
-            member.Refused(() => member.Member.Gate.Unary<BackupCopyRequest, BackupCopyResponse>(Requests.Routes.BackupCopy, member.Member.Backup.Copy)(new(), member.Call)),
+            member.Refused(() => member.Member.Gate.Unary<BackupStatusRequest, BackupStatusResponse>(Routes.BackupStatus, member.Member.Backup.Status)(new(), member.Call)),
+            member.Refused(() => member.Member.Gate.Unary<BackupCopyRequest, BackupCopyResponse>(Routes.BackupCopy, member.Member.Backup.Copy)(new(), member.Call)),
         ];
         Assert.All(refusals, static refusal => Assert.Equal("etcdserver: user name is empty", refusal.Message));
     }

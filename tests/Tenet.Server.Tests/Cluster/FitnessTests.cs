@@ -1,6 +1,6 @@
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Messages;
-using Tenet.Server.Requests;
 using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests.Cluster;

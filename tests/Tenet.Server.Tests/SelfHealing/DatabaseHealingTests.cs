@@ -1,12 +1,13 @@
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Peers;
+using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.Support;
 using Tenet.Server.Threads;
-using Tenet.Server.Tests.Cluster;
 using static Tenet.Server.Tests.SelfHealing.Harm;
 
 namespace Tenet.Server.Tests.SelfHealing;
@@ -421,6 +422,6 @@ public sealed class DatabaseHealingTests
     private static void ReadAtGate(TestCluster cluster, ClusterMemberUnderTest member, string key)
     {
         RangeRequest request = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8(key), Serializable = true };
-        cluster.Run(member.Running.Gate.Unary<RangeRequest, State.Mvcc.RangeResult>(Requests.Routes.Range, member.Running.Kv.Range)(request, cluster.Call)).Dispose();
+        cluster.Run(member.Running.Gate.Unary<RangeRequest, State.Mvcc.RangeResult>(Routes.Range, member.Running.Kv.Range)(request, cluster.Call)).Dispose();
     }
 }

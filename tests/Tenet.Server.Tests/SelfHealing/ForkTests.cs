@@ -2,6 +2,7 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Errors;
@@ -266,7 +267,7 @@ public sealed class ForkTests
     {
         ulong last = odd.Running.Engine.Node.LastIndex;
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        var range = odd.Running.Gate.Unary<RangeRequest, Tenet.State.Mvcc.RangeResult>(Requests.Routes.Range, odd.Running.Kv.Range);
+        var range = odd.Running.Gate.Unary<RangeRequest, Tenet.State.Mvcc.RangeResult>(Routes.Range, odd.Running.Kv.Range);
         Assert.Equal(MemberErrors.Forked, Assert.Throws<RefusalException>(() => cluster.Run(range(new RangeRequest { Serializable = true }, cluster.Call))).Error);
         Assert.Equal(MemberErrors.Forked.Message, cluster.Run(odd.Running.ProbeReadAsync(serializable: false, default)));
         Assert.Null(cluster.Run(odd.Running.ProbeReadAsync(serializable: true, default)));
