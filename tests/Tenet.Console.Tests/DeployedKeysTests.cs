@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Tenet.Archive;
 using Tenet.Client;
+using Tenet.Client.Calls;
 using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 using static Microsoft.Playwright.Assertions;
 
@@ -12,6 +14,8 @@ namespace Tenet.WebConsole.Tests;
 [Collection(BrowserGroup.Name)]
 public sealed class DeployedKeysTests(Browser browser)
 {
+    private static readonly ClientMethod<BackupStatusRequest, BackupStatusResponse> BackupStatusMethod = ClientMethod.Of<BackupStatusRequest, BackupStatusResponse>(Routes.BackupStatus.Path);
+
     [BrowserFact]
     [Trait("Run", "Long")]
     public async Task A_user_imports_deletes_and_rolls_back_to_a_time_within_her_rights()
@@ -117,7 +121,7 @@ public sealed class DeployedKeysTests(Browser browser)
         long revision = await client.RevisionAsync();
         await Eventually.TrueAsync("the archive has all writes", async _ =>
         {
-            BackupStatusResponse status = await client.Invoker.UnaryAsync(Ctl.Backups.BackupMethods.Status, new BackupStatusRequest(), new Client.Calls.CallOptions());
+            BackupStatusResponse status = await client.Invoker.UnaryAsync(BackupStatusMethod, new BackupStatusRequest(), new CallOptions());
             return status.Oldest is not null && status.Archived?.Revision >= revision;
         });
     }

@@ -3,6 +3,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 
@@ -27,9 +28,9 @@ internal static class CopyOnDemand
             try
             {
                 // Connects and logs in within a time limit. The copy has none, and would wait for ever for a writer that has stopped since the search.
-                await one.TryCallAsync(BackupMethods.Status, new BackupStatusRequest(), one.Bounded);
+                await one.TryCallAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest(), one.Bounded);
                 isSent = true;
-                return BackupReports.Copied(survey, await one.TryCallAsync(BackupMethods.Copy, new BackupCopyRequest(), options));
+                return BackupReports.Copied(survey, await one.TryCallAsync(ClientMethod.Of(Routes.BackupCopy), new BackupCopyRequest(), options));
             }
             catch (CallException exception) when (mayRepeat && (!isSent || exception.Code == StatusCode.FailedPrecondition))
             {

@@ -3,6 +3,7 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Usage;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -98,7 +99,7 @@ internal sealed class TakeoverSurvey(Session atWriter, ArchiveSurvey search, IRe
             return refusal;
         try
         {
-            BackupStatusResponse status = await atWriter.Calls.At(url).UnaryAsync(BackupMethods.Status, new BackupStatusRequest { Check = check }, atWriter.Bounded, cancellation);
+            BackupStatusResponse status = await atWriter.Calls.At(url).UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, atWriter.Bounded, cancellation);
             bool isMember = status.Header?.MemberId == member.ID && status.Header.ClusterId == search.List!.Header?.ClusterId;
             return isMember ? new(url, status) : new(url, Failure: "another member answers there");
         }

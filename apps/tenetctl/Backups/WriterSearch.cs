@@ -4,6 +4,7 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Usage;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -126,7 +127,7 @@ internal sealed class WriterSearch : IAsyncDisposable
         try
         {
             Session one = _sessions[endpoint] = _session.At(endpoint, _calls);
-            BackupStatusResponse status = await one.Calls.UnaryAsync(BackupMethods.Status, new BackupStatusRequest(), Remaining, _ended.Token);
+            BackupStatusResponse status = await one.Calls.UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest(), Remaining, _ended.Token);
             // A client URL such as localhost:2379 can lead somewhere else from here.
             return cluster is null || cluster == (status.Header?.ClusterId ?? 0) ? new(endpoint, status) : new(endpoint, Failure: "a member of another cluster answers there");
         }

@@ -2,6 +2,7 @@ using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Overview;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 
@@ -20,7 +21,7 @@ internal static class StandbyHealth
         MemberReport report;
         try
         {
-            report = await client.Invoker.At(refused.Endpoint).UnaryAsync(MemberQuestions.ReportMethod, new ReportRequest(), session.Bounded, session.Cancellation);
+            report = await client.Invoker.At(refused.Endpoint).UnaryAsync(ClientMethod.Of(Routes.Report), new ReportRequest(), session.Bounded, session.Cancellation);
         }
         catch (CallException)
         {

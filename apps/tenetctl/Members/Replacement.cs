@@ -5,6 +5,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Pki;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Findings;
@@ -185,7 +186,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     {
         try
         {
-            return await _client.Invoker.UnaryAsync(PkiCalls.Status, new PkiStatusRequest(), session.Bounded) is { Ca: not null };
+            return await _client.Invoker.UnaryAsync(ClientMethod.Of(Routes.PkiStatus), new PkiStatusRequest(), session.Bounded) is { Ca: not null };
         }
         catch (CallException)
         {

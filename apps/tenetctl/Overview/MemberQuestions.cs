@@ -5,6 +5,7 @@ using Tenet.Ctl.Backups;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Space;
 using Tenet.Ctl.Usage;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Findings;
@@ -23,8 +24,6 @@ internal sealed record Sighting(string Url, SurveyedMember Facts, ResponseHeader
 /// <summary>Asks one endpoint. Each call is made once, where the client would repeat it until its deadline. So a member that is down costs no time.</summary>
 internal sealed class MemberQuestions(Session session, GlobalFlags globals)
 {
-    public static readonly ClientMethod<ReportRequest, MemberReport> ReportMethod = ClientMethod.Of<ReportRequest, MemberReport>("/tenetpb.Status/Report");
-    private static readonly ClientMethod<EventsRequest, EventsResponse> EventsMethod = ClientMethod.Of<EventsRequest, EventsResponse>("/tenetpb.Usage/Events");
     private static readonly string[] TellingMetrics = ["etcd_server_has_leader", "tenet_build_info", Levels.Metric];
     private static readonly string[] NamingLabels = ["caller=\"", "prefix=\""];
 
@@ -55,7 +54,7 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
 
     public async Task<Sighting> AskAsync(string url)
     {
-        (MemberReport? report, CallException? failure) = await CallAsync(url, ReportMethod, new ReportRequest());
+        (MemberReport? report, CallException? failure) = await CallAsync(url, ClientMethod.Of(Routes.Report), new ReportRequest());
         if (report is not null)
             return new(url, new SurveyedMember { Report = report, Status = report.Status, Archive = report.Archive }, report.Header, report.Members);
         SurveyGap gap = GapOf(failure!);
@@ -67,7 +66,7 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
     /// <summary>Has a member try whether it could continue the archive.</summary>
     public async Task CheckTakeoverAsync(string url, SurveyedMember member, BackupCheck check)
     {
-        (member.Takeover, CallException? failure) = await CallAsync(url, BackupMethods.Status, new BackupStatusRequest { Check = check }, WorkTime);
+        (member.Takeover, CallException? failure) = await CallAsync(url, ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, WorkTime);
         member.ArchiveGap = failure is null ? null : GapOf(failure);
     }
 
@@ -76,19 +75,19 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
     {
         if (url is null || member.IsSilent() || member.Gap?.Kind == Gaps.Unclear)
             return (new(), member.Gap.Text);
-        (MemberReport? report, CallException? failure) = await CallAsync(url, ReportMethod, new ReportRequest { WithDetails = true }, WorkTime);
+        (MemberReport? report, CallException? failure) = await CallAsync(url, ClientMethod.Of(Routes.Report), new ReportRequest { WithDetails = true }, WorkTime);
         if (report is not null)
             return (report.Details, "");
         IEnumerable<string> metrics = (await MetricsAsync(url)).Where(static line => !NamingLabels.Any(label => line.Contains(label, StringComparison.Ordinal)));
-        EventsResponse? events = (await CallAsync(url, EventsMethod, new EventsRequest())).Answer;
+        EventsResponse? events = (await CallAsync(url, ClientMethod.Of(Routes.Events), new EventsRequest())).Answer;
         return (new() { Metrics = string.Join('\n', metrics), Events = { events?.Events ?? [] } }, GapOf(failure!).Text);
     }
 
     private async Task<Sighting> AskOlderAsync(string url)
     {
         var listing = CallAsync(url, ClusterMethods.MemberList, new MemberListRequest());
-        var archiving = CallAsync(url, BackupMethods.Status, new BackupStatusRequest());
-        var counting = CallAsync(url, SpaceCommand.Method, new SpaceRequest { Prefix = ByteString.CopyFrom(0, 0, 0, 0) });
+        var archiving = CallAsync(url, ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest());
+        var counting = CallAsync(url, ClientMethod.Of(Routes.Space), new SpaceRequest { Prefix = ByteString.CopyFrom(0, 0, 0, 0) });
         Task<IEnumerable<string>> metrics = TellingMetricsAsync(url);
         (StatusResponse? status, CallException? failure) = await CallAsync(url, MaintenanceMethods.Status, new StatusRequest());
         MemberListResponse? list = (await listing).Answer;

@@ -3,6 +3,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Pki;
@@ -21,7 +22,7 @@ internal static class CaCommands
     private static Command Status(GlobalFlags globals) => new("status", "Shows the trusted CAs, who has certificates of each, and when they expire")
     {
         CheckArguments = PkiCalls.NoArguments,
-        Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(PkiCalls.Status, new PkiStatusRequest()))),
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()))),
     };
 
     private static Command Rotate(GlobalFlags globals) => new("rotate", "Makes a new CA, without an outage")
@@ -40,18 +41,18 @@ internal static class CaCommands
     {
         Command command = new("retire", "Ends the trust in the old CA, and closes the connections with its certificates") { CheckArguments = PkiCalls.NoArguments };
         Flag<bool> force = command.Flags.Switch("force", false, "also if members or users have no certificate of the new CA");
-        command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(PkiCalls.Retire, new RetireRequest { Force = force.Value })));
+        command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiRetire, new RetireRequest { Force = force.Value })));
         return command;
     }
 
     private static async Task<Report> RotateAsync(Session session)
     {
-        ClusterRecord record = await session.AskAsync(PkiCalls.Rotate, new RotateRequest());
+        ClusterRecord record = await session.AskAsync(Routes.PkiRotate, new RotateRequest());
         Stopwatch waited = Stopwatch.StartNew();
         while (record.OldCa is { } old && (old.Users.Count == 0 || MembersOf(record, old).Any()) && waited.Elapsed < MembersTimeout)
         {
             await Task.Delay(Pause, session.Cancellation);
-            record = await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+            record = await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest());
         }
 
         return Shown(record);

@@ -7,6 +7,7 @@ using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
 using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -44,7 +45,7 @@ internal sealed class IssueCommand(FlagSet flags)
         Permission[] permissions = [.. Permissions(_read, Permission.Types.Type.Read), .. Permissions(_written, Permission.Types.Type.Readwrite)];
         if (_output.Value.Length == 0 && (user.AsSpan().ContainsAny('/', '\\') || user.StartsWith('.')))
             throw new CommandException(ExitCode.BadArguments, "this user's name cannot name a directory: give --output");
-        ClusterRecord record = await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        ClusterRecord record = await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest());
         RecordedUser recorded = new(record, user);
         long seconds = _lifetime.IsGiven ? (long)Math.Ceiling(_lifetime.Value.TotalSeconds) : recorded.Seconds;
         if (recorded.NeedsStamp && record.Machines.Any(static machine => !machine.Revokes))
@@ -68,7 +69,7 @@ internal sealed class IssueCommand(FlagSet flags)
 
     private static async Task<string> VotersAsync(Session session)
     {
-        MemberListResponse list = await session.AskAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true });
+        MemberListResponse list = await session.AskAsync(Routes.MemberList, new MemberListRequest { Linearizable = true });
         return string.Join(',', list.Members.Where(static member => !member.IsLearner).SelectMany(static member => member.ClientURLs).Order(StringComparer.Ordinal));
     }
 
@@ -81,9 +82,9 @@ internal sealed class IssueCommand(FlagSet flags)
     /// <summary>Whoever names a prefix expects the files to open no more than that.</summary>
     private static async Task CheckOtherRightsAsync(Session session, string user)
     {
-        if (!(await session.AskAsync(AuthMethods.AuthStatus, new AuthStatusRequest())).Enabled)
+        if (!(await session.AskAsync(Routes.AuthStatus, new AuthStatusRequest())).Enabled)
             session.Console.Error.Line("warning: authentication is off, so these files open all keys until 'tenetctl auth enable'");
-        string[] roles = [.. (await session.AskAsync(AuthMethods.UserGet, new AuthUserGetRequest { Name = user })).Roles];
+        string[] roles = [.. (await session.AskAsync(Routes.UserGet, new AuthUserGetRequest { Name = user })).Roles];
         if (roles.Contains("root"))
             throw new CommandException(ExitCode.BadArguments, "this user has the role root, which no prefix limits. Choose another name, or leave the prefixes out");
         if (roles.Length > 0)
@@ -94,7 +95,7 @@ internal sealed class IssueCommand(FlagSet flags)
     {
         try
         {
-            await session.AskAsync(PkiCalls.CheckRevoke, new RevokeRequest { User = user });
+            await session.AskAsync(Routes.PkiCheckRevoke, new RevokeRequest { User = user });
         }
         catch (CallException older) when (older.Code == StatusCode.Unimplemented)
         {
@@ -107,7 +108,7 @@ internal sealed class IssueCommand(FlagSet flags)
     {
         try
         {
-            return await session.AskAsync(PkiCalls.Issue, request);
+            return await session.AskAsync(Routes.PkiIssue, request);
         }
         catch (CallException missing) when (missing.Message == EtcdErrors.UserNameNotFound.Message)
         {
@@ -116,9 +117,9 @@ internal sealed class IssueCommand(FlagSet flags)
         }
 
         // The role of a deleted user of this name would bring its prefixes back.
-        await UnlessAsync(EtcdErrors.RoleNameNotFound, session.AskAsync(AuthMethods.RoleDelete, new AuthRoleDeleteRequest { Role = RoleOf(request.User) }));
-        await session.AskAsync(AuthMethods.UserAdd, new AuthUserAddRequest { Name = request.User, Options = new() { NoPassword = true } });
-        return await session.AskAsync(PkiCalls.Issue, request);
+        await UnlessAsync(EtcdErrors.RoleNameNotFound, session.AskAsync(Routes.RoleDelete, new AuthRoleDeleteRequest { Role = RoleOf(request.User) }));
+        await session.AskAsync(Routes.UserAdd, new AuthUserAddRequest { Name = request.User, Options = new() { NoPassword = true } });
+        return await session.AskAsync(Routes.PkiIssue, request);
     }
 
     private static string RoleOf(string user) => $"user:{user}";
@@ -127,10 +128,10 @@ internal sealed class IssueCommand(FlagSet flags)
     {
         if (permissions.Length == 0)
             return;
-        await UnlessAsync(EtcdErrors.RoleNameAlreadyExists, session.AskAsync(AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = RoleOf(user) }));
+        await UnlessAsync(EtcdErrors.RoleNameAlreadyExists, session.AskAsync(Routes.RoleAdd, new AuthRoleAddRequest { Name = RoleOf(user) }));
         foreach (Permission permission in permissions)
-            await session.AskAsync(AuthMethods.RoleGrantPermission, new AuthRoleGrantPermissionRequest { Name = RoleOf(user), Perm = permission });
-        await session.AskAsync(AuthMethods.UserGrantRole, new AuthUserGrantRoleRequest { User = user, Role = RoleOf(user) });
+            await session.AskAsync(Routes.RoleGrantPermission, new AuthRoleGrantPermissionRequest { Name = RoleOf(user), Perm = permission });
+        await session.AskAsync(Routes.UserGrantRole, new AuthUserGrantRoleRequest { User = user, Role = RoleOf(user) });
     }
 
     private static async Task UnlessAsync(EtcdError done, Task call)

@@ -1,6 +1,7 @@
 using Tenet.Client.Calls;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Usage;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 
@@ -48,11 +49,11 @@ internal static class RevocationWarnings
         CallOptions options = new() { Timeout = AskingTimeout };
         try
         {
-            return [.. (await session.TryCallAsync(PkiCalls.CheckRevoke, new RevokeRequest { User = user }, options)).Members];
+            return [.. (await session.TryCallAsync(ClientMethod.Of(Routes.PkiCheckRevoke), new RevokeRequest { User = user }, options)).Members];
         }
         catch (CallException older) when (older.Code == StatusCode.Unimplemented)
         {
-            ClusterRecord record = await session.TryCallAsync(PkiCalls.Status, new PkiStatusRequest(), options);
+            ClusterRecord record = await session.TryCallAsync(ClientMethod.Of(Routes.PkiStatus), new PkiStatusRequest(), options);
             bool hasFiles = user.Length == 0 || record.Ca.Users.Concat(record.OldCa?.Users ?? []).Contains(user);
             return [.. record.Machines.Where(machine => hasFiles && !machine.Revokes).Select(static machine => new UnenforcingMember { Name = machine.Name, IsOlder = true })];
         }

@@ -3,6 +3,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Pki;
@@ -38,7 +39,7 @@ internal static class RevokeCommand
     {
         bool isRenewed = user == "root" && ownCertificate == Path.Combine(MachineLayout.Directory, MachineLayout.Pki, MachineLayout.RootCertificate);
         DateTime? written = isRenewed ? File.GetLastWriteTimeUtc(ownCertificate) : null;
-        Enforcement enforcement = await session.AskAsync(PkiCalls.Revoke, new RevokeRequest { User = user });
+        Enforcement enforcement = await session.AskAsync(Routes.PkiRevoke, new RevokeRequest { User = user });
         RevocationWarnings.Write(session, enforcement.Members);
         if (written is not null)
             await AwaitRenewalAsync(session, ownCertificate, written.Value);

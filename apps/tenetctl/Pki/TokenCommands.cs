@@ -1,5 +1,6 @@
 using Tenet.CommandLine;
 using Tenet.Ctl.Output;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Pki;
@@ -17,7 +18,7 @@ internal static class TokenCommands
         Flag<TimeSpan> lifetime = command.Flags.Lifetime("ttl", TimeSpan.FromHours(1), "time after which the token expires");
         command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session =>
         {
-            CreateTokenResponse made = await session.AskAsync(PkiCalls.CreateToken, new CreateTokenRequest { Seconds = (long)Math.Ceiling(lifetime.Value.TotalSeconds) });
+            CreateTokenResponse made = await session.AskAsync(Routes.PkiCreateToken, new CreateTokenRequest { Seconds = (long)Math.Ceiling(lifetime.Value.TotalSeconds) });
             return new Report
             {
                 Simple = writer => writer.Line(made.Token),
@@ -30,7 +31,7 @@ internal static class TokenCommands
     private static Command List(GlobalFlags globals) => new("list", "Lists the IDs of the tokens, and when they expire")
     {
         CheckArguments = PkiCalls.NoArguments,
-        Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Listed(await session.AskAsync(PkiCalls.Status, new PkiStatusRequest()))),
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Listed(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()))),
     };
 
     private static Command Revoke(GlobalFlags globals) => new("revoke <id or token>", "Revokes a token. Machines that have joined with it stay")
@@ -39,7 +40,7 @@ internal static class TokenCommands
         Run = invocation => PkiCalls.RunAsync(globals, invocation, async session =>
         {
             string id = invocation.Arguments[0].Split('.') is [_, var part, ..] ? part : invocation.Arguments[0];
-            return Listed(await session.AskAsync(PkiCalls.RevokeToken, new RevokeTokenRequest { Id = id })) with { Simple = writer => writer.Line($"Token {id} revoked") };
+            return Listed(await session.AskAsync(Routes.PkiRevokeToken, new RevokeTokenRequest { Id = id })) with { Simple = writer => writer.Line($"Token {id} revoked") };
         }),
     };
 

@@ -6,6 +6,7 @@ using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Pki;
 using Tenet.Offline.Space;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Space;
@@ -14,10 +15,6 @@ namespace Tenet.Ctl.Space;
 internal static class QuotaCommands
 {
     private const string Unimplemented = "this endpoint has no quotas for prefixes: it is etcd, an older Tenet or a gRPC proxy";
-
-    private static readonly ClientMethod<PrefixQuota, QuotaList> SetMethod = ClientMethod.Of<PrefixQuota, QuotaList>("/tenetpb.Quotas/Set");
-    private static readonly ClientMethod<DeleteQuotaRequest, QuotaList> DeleteMethod = ClientMethod.Of<DeleteQuotaRequest, QuotaList>("/tenetpb.Quotas/Delete");
-    private static readonly ClientMethod<ListQuotasRequest, QuotaList> ListMethod = ClientMethod.Of<ListQuotasRequest, QuotaList>("/tenetpb.Quotas/List");
 
     public static Command Create(GlobalFlags globals) =>
         new Command("quota <subcommand>", "Limits the bytes and the keys below a prefix") { Group = CommandGroups.Cluster }.Add(Set(globals), List(globals), Delete(globals));
@@ -58,9 +55,9 @@ internal static class QuotaCommands
 
     private static async Task<Report> SetAsync(Session session, ByteString prefix, QuotaFlags limits)
     {
-        QuotaList all = await session.AskAsync(ListMethod, new());
+        QuotaList all = await session.AskAsync(Routes.QuotaList, new());
         PrefixQuota old = all.Quotas.FirstOrDefault(other => other.Quota.Prefix == prefix)?.Quota ?? new() { Prefix = prefix };
-        QuotaList set = await session.AskAsync(SetMethod, limits.ApplyTo(old));
+        QuotaList set = await session.AskAsync(Routes.QuotaSet, limits.ApplyTo(old));
         QuotaFill fill = set.Quotas[0];
         return Listed([fill], QuotaReport.FillOf(fill) switch
         {
@@ -73,13 +70,13 @@ internal static class QuotaCommands
 
     private static async Task<Report> ListAsync(Session session)
     {
-        QuotaList list = await session.AskAsync(ListMethod, new());
+        QuotaList list = await session.AskAsync(Routes.QuotaList, new());
         return Listed(list.Quotas, list.Quotas.Count == 0 ? "No prefix has a quota." : null);
     }
 
     private static async Task<Report> DeleteAsync(Session session, ByteString prefix)
     {
-        await session.AskAsync(DeleteMethod, new() { Prefix = prefix });
+        await session.AskAsync(Routes.QuotaDelete, new() { Prefix = prefix });
         return Listed([], $"Quota of {SpaceText.Name(prefix)} deleted");
     }
 

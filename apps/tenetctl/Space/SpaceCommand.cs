@@ -7,6 +7,7 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
 using Tenet.Offline.Space;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -17,8 +18,6 @@ namespace Tenet.Ctl.Space;
 /// <summary><c>usage</c></summary>
 internal static class SpaceCommand
 {
-    public static readonly ClientMethod<SpaceRequest, SpaceResponse> Method = ClientMethod.Of<SpaceRequest, SpaceResponse>("/tenetpb.Usage/Space");
-
     /// <summary>A member may have to read gigabytes from its disk.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromMinutes(5);
 
@@ -143,7 +142,7 @@ internal static class SpaceCommand
     {
         try
         {
-            return await session.TryCallAsync(Method, request, options);
+            return await session.TryCallAsync(ClientMethod.Of(Routes.Space), request, options);
         }
         catch (CallException failure) when (failure.Code == StatusCode.Unimplemented)
         {
@@ -170,7 +169,7 @@ internal static class SpaceCommand
         try
         {
             await member.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation);
-            return (true, await member.UnaryAsync(Method, request, options, session.Cancellation));
+            return (true, await member.UnaryAsync(ClientMethod.Of(Routes.Space), request, options, session.Cancellation));
         }
         catch (CallException failure) when (failure is UnavailableException or { Code: StatusCode.Unimplemented })
         {

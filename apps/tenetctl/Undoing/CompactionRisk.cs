@@ -2,6 +2,7 @@ using Tenet.Client.Calls;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Space;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Undo.Plans;
 
@@ -34,7 +35,7 @@ internal static class CompactionRisk
         try
         {
             // The sizes come with any prefix, and this one has no keys to count.
-            return await session.TryCallAsync(SpaceCommand.Method, new() { Prefix = Bytes.Of("\0unused") }, session.Bounded);
+            return await session.TryCallAsync(ClientMethod.Of(Routes.Space), new() { Prefix = Bytes.Of("\0unused") }, session.Bounded);
         }
         catch (CallException)
         {

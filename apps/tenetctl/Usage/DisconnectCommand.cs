@@ -7,6 +7,7 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Output;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Usage;
@@ -49,7 +50,7 @@ internal static class DisconnectCommand
                 await using Session one = session.At(endpoint, calls);
                 try
                 {
-                    answers.Add(new(PrintedText.Name(endpoint), await one.TryCallAsync(UsageMethods.Disconnect, request, one.Bounded)));
+                    answers.Add(new(PrintedText.Name(endpoint), await one.TryCallAsync(ClientMethod.Of(Routes.Disconnect), request, one.Bounded)));
                 }
                 catch (CallException exception)
                 {

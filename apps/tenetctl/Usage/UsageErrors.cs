@@ -5,7 +5,7 @@ using Tenet.Protocol.Errors;
 
 namespace Tenet.Ctl.Usage;
 
-/// <summary>Explains why a member did not answer a call of <see cref="UsageMethods"/>.</summary>
+/// <summary>Explains why a member did not answer a call of <c>tenetpb.Usage</c>.</summary>
 internal static class UsageErrors
 {
     /// <summary>True if asking again does not help.</summary>

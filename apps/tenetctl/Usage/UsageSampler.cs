@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 
@@ -64,12 +65,12 @@ internal sealed class UsageSampler(Session session)
     {
         try
         {
-            return await session.TryCallAsync(UsageMethods.Top, new TopRequest(), session.Bounded);
+            return await session.TryCallAsync(ClientMethod.Of(Routes.Top), new TopRequest(), session.Bounded);
         }
         catch (CallException exception) when (exception.Code == StatusCode.Unavailable)
         {
             // The connection may have been closed since the last sample, and the client repeats only etcd's methods.
-            return await session.TryCallAsync(UsageMethods.Top, new TopRequest(), session.Bounded);
+            return await session.TryCallAsync(ClientMethod.Of(Routes.Top), new TopRequest(), session.Bounded);
         }
     }
 }

@@ -16,4 +16,10 @@ public static class ClientMethod
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
         => new(path, ProtobufCodec<TRequest>.Instance, ProtobufCodec<TResponse>.Instance);
+
+    /// <summary>Creates the method of a row in <see cref="Routes"/>.</summary>
+    internal static ClientMethod<TRequest, TResponse> Of<TRequest, TResponse>(Route<TRequest, TResponse> route)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+        => Of<TRequest, TResponse>(route.Path);
 }

@@ -1,4 +1,5 @@
 using Tenet.Client.Calls;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Mvccpb;
 using Tenet.Protocol.Tenetpb;
@@ -48,7 +49,7 @@ internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
         long countBefore = _count;
         try
         {
-            ChangesResponse last = await link.ReceiveAsync(calls, HistoryMethods.Changes, request, response => Pass(response, take));
+            ChangesResponse last = await link.ReceiveAsync(calls, ClientMethod.Of(Routes.Changes), request, response => Pass(response, take));
             IsRestricted |= last.IsRestricted;
             return last.AfterRevision;
         }

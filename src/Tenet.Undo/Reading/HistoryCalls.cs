@@ -1,4 +1,5 @@
 using Tenet.Client.Calls;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 
@@ -59,7 +60,7 @@ internal static class HistoryCalls
     public static Task<ArchivedRangeResponse> ReadArchiveAsync(this ClusterLink link, ICallInvoker calls, ArchivedRangeRequest request, Action<ArchivedRangeResponse>? take = null)
     {
         long keys = 0;
-        return link.ReceiveAsync(calls, HistoryMethods.ArchivedRange, request, response =>
+        return link.ReceiveAsync(calls, ClientMethod.Of(Routes.ArchivedRange), request, response =>
         {
             link.Checked(response.Header);
             take?.Invoke(response);

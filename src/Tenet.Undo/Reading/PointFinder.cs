@@ -1,5 +1,6 @@
 using Tenet.Client.Calls;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -134,7 +135,7 @@ internal sealed class PointFinder(ClusterLink link, KeySelector keys, ResponseHe
 
     private async Task<RevisionAtResponse> AskAsync(ICallInvoker calls, RevisionAtRequest request)
     {
-        RevisionAtResponse response = await calls.UnaryAsync(HistoryMethods.RevisionAt, request, link.Bounded, link.Cancellation);
+        RevisionAtResponse response = await calls.UnaryAsync(ClientMethod.Of(Routes.RevisionAt), request, link.Bounded, link.Cancellation);
         link.Checked(response.Header);
         return response;
     }

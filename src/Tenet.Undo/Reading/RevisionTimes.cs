@@ -1,4 +1,5 @@
 using Tenet.Client.Calls;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Undo.Reading;
@@ -17,7 +18,7 @@ internal sealed class RevisionTimes
         {
             foreach (long[] some in revisions.Where(static revision => revision > 0).Distinct().Chunk(RevisionsPerCall))
             {
-                TimesOfResponse response = await link.CallAsync(HistoryMethods.TimesOf, new TimesOfRequest { Revisions = { some } });
+                TimesOfResponse response = await link.CallAsync(ClientMethod.Of(Routes.TimesOf), new TimesOfRequest { Revisions = { some } });
                 foreach ((long revision, long seconds) in some.Zip(response.UnixSeconds).Where(static pair => pair.Second > 0))
                     times._seconds[revision] = seconds;
             }

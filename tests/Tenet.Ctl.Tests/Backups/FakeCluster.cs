@@ -14,6 +14,9 @@ namespace Tenet.Ctl.Tests.Backups;
 /// <summary>Members m1, m2 and so on that serve <c>tenetpb.Backup</c> on loopback. All have an archive, and none writes it.</summary>
 internal sealed class FakeCluster : IAsyncDisposable
 {
+    private static readonly ClientMethod<BackupStatusRequest, BackupStatusResponse> BackupStatusMethod = ClientMethod.Of<BackupStatusRequest, BackupStatusResponse>(Routes.BackupStatus.Path);
+    private static readonly ClientMethod<BackupCopyRequest, BackupCopyResponse> BackupCopyMethod = ClientMethod.Of<BackupCopyRequest, BackupCopyResponse>(Routes.BackupCopy.Path);
+
     public const string Place = "s3://bucket/tenet";
 
     /// <summary>2023-11-14T22:13:20Z.</summary>
@@ -90,7 +93,7 @@ internal sealed class FakeCluster : IAsyncDisposable
 
         public async Task ListenAsync(bool knowsBackup, TlsServer? tls = null)
         {
-            Method[] backup = knowsBackup ? [Serve(BackupMethods.Status, StatusAsync), Serve(BackupMethods.Copy, CopyAsync)] : [];
+            Method[] backup = knowsBackup ? [Serve(BackupStatusMethod, StatusAsync), Serve(BackupCopyMethod, CopyAsync)] : [];
             Method[] etcd = [Serve(ClusterMethods.MemberList, ListAsync), Serve(AuthMethods.Authenticate, LoginAsync), Serve(MaintenanceMethods.Status, (_, _) => new(Raft))];
             RpcListener listener = new(tls is null ? "http://127.0.0.1:0" : "https://127.0.0.1:0") { Tls = tls };
             await StopAsync();

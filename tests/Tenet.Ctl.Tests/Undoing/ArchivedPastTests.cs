@@ -3,6 +3,7 @@ using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Foundation.Files;
 using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Undo.Reading;
@@ -12,6 +13,9 @@ namespace Tenet.Ctl.Tests.Undoing;
 /// <summary>Compacted history comes from an archive in a directory, through the member.</summary>
 public sealed class ArchivedPastTests : IDisposable
 {
+    private static readonly ClientMethod<RevisionAtRequest, RevisionAtResponse> RevisionAtMethod = ClientMethod.Of<RevisionAtRequest, RevisionAtResponse>(Routes.RevisionAt.Path);
+    private static readonly ClientMethod<ArchivedRangeRequest, ArchivedRangeResponse> ArchivedRangeMethod = ClientMethod.Of<ArchivedRangeRequest, ArchivedRangeResponse>(Routes.ArchivedRange.Path);
+
     private readonly TemporaryDirectory _archive = new();
 
     public void Dispose() => _archive.Dispose();
@@ -54,9 +58,9 @@ public sealed class ArchivedPastTests : IDisposable
         for (int i = 0; i < 3; i++)
         {
             long revision = await stage.PutAsync("/a/k", "bad");
-            RevisionAtResponse written = await stage.Client.Invoker.UnaryAsync(HistoryMethods.RevisionAt, new() { Revision = revision }, CallOptions.None);
+            RevisionAtResponse written = await stage.Client.Invoker.UnaryAsync(RevisionAtMethod, new() { Revision = revision }, CallOptions.None);
             ArchivedRangeRequest request = new() { Key = Keys.Bytes.Of("/a/k"), Moment = new() { UnixNanos = written.UnixNanos }, IsPointOnly = true };
-            Assert.Equal(revision - 1, (await stage.Client.Invoker.ServerStreamAsync(HistoryMethods.ArchivedRange, request, CallOptions.None).LastAsync()).Revision);
+            Assert.Equal(revision - 1, (await stage.Client.Invoker.ServerStreamAsync(ArchivedRangeMethod, request, CallOptions.None).LastAsync()).Revision);
         }
     }
 
@@ -146,7 +150,7 @@ public sealed class ArchivedPastTests : IDisposable
     }
 
     private static Task<CallException> RefusalAsync(ClientInvoker calls, ArchivedRangeRequest request) =>
-        Assert.ThrowsAnyAsync<CallException>(async () => await calls.ServerStreamAsync(HistoryMethods.ArchivedRange, request, CallOptions.None).ToListAsync());
+        Assert.ThrowsAnyAsync<CallException>(async () => await calls.ServerStreamAsync(ArchivedRangeMethod, request, CallOptions.None).ToListAsync());
 
     private async Task<Stage> StartAsync()
     {

@@ -15,6 +15,9 @@ namespace Tenet.Ctl.Tests.Usage;
 /// <summary>Serves <c>tenetpb.Usage</c> on loopback. Each sample is two seconds after the one before.</summary>
 internal sealed class FakeMember : IAsyncDisposable
 {
+    private static readonly ClientMethod<TopRequest, TopResponse> TopMethod = ClientMethod.Of<TopRequest, TopResponse>(Routes.Top.Path);
+    private static readonly ClientMethod<DisconnectRequest, DisconnectResponse> DisconnectMethod = ClientMethod.Of<DisconnectRequest, DisconnectResponse>(Routes.Disconnect.Path);
+
     public const string HostileText = @"user:\x1b[2J\u009b\u202e\xff\n\""\\ \x20é\x20";
 
     private GrpcServer? _server;
@@ -76,7 +79,7 @@ internal sealed class FakeMember : IAsyncDisposable
     public async Task ListenAsync(bool knowsUsage = true)
     {
         _samples = 0;
-        Method[] usage = knowsUsage ? [Serve(UsageMethods.Top, Top), Serve(UsageMethods.Disconnect, Disconnect)] : [];
+        Method[] usage = knowsUsage ? [Serve(TopMethod, Top), Serve(DisconnectMethod, Disconnect)] : [];
         Method members = Serve(ClusterMethods.MemberList, (_, _) => new MemberListResponse { Members = { new Member { ClientURLs = { ClusterUrls } } } });
         _server = await GrpcServer.StartAsync(new() { Listeners = [new(Url)], Methods = [.. usage, members, Serve(AuthMethods.Authenticate, Login)], Metrics = new MetricRegistry() });
         Url = _server.Urls[0];
