@@ -1,17 +1,17 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
+using Tenet.Foundation.Text;
 
 namespace Tenet.Json;
 
 /// <summary>Strings as JSON, in Go's two ways of escaping them.</summary>
 internal static class JsonStrings
 {
-    private static readonly byte[] Controls = [.. Enumerable.Range(0, 0x20).Select(code => (byte)code)];
-    private static readonly SearchValues<byte> Escaped = SearchValues.Create([.. Controls, (byte)'"', (byte)'\\']);
+    private static readonly SearchValues<byte> Escaped = SearchValues.Create(EscapedAscii(html: false));
 
     /// <summary>0xe2 begins the two line separators of Unicode, and other characters too.</summary>
-    private static readonly SearchValues<byte> EscapedForHtml = SearchValues.Create([.. Controls, .. "\"\\<>&"u8, 0xe2]);
+    private static readonly SearchValues<byte> EscapedForHtml = SearchValues.Create([.. EscapedAscii(html: true), 0xe2]);
 
     /// <summary>Writes a string of UTF-8 in quotes.</summary>
     /// <param name="output">Receives the JSON.</param>
@@ -30,7 +30,7 @@ internal static class JsonStrings
             if (plain < 0)
                 break;
             text = text[plain..];
-            text = text[WriteSpecial(output, text)..];
+            text = text[WriteSpecial(output, text, html)..];
         }
 
         output.Write((byte)'"');
@@ -39,37 +39,15 @@ internal static class JsonStrings
     public static void Write(JsonOutput output, string text, bool html) => Write(output, Encoding.UTF8.GetBytes(text), html);
 
     /// <returns>The number of bytes consumed from the text.</returns>
-    private static int WriteSpecial(JsonOutput output, ReadOnlySpan<byte> text)
+    private static int WriteSpecial(JsonOutput output, ReadOnlySpan<byte> text, bool html)
     {
-        byte one = text[0];
-        if (one == 0xe2)
-        {
-            if (text.StartsWith("\u2028"u8) || text.StartsWith("\u2029"u8))
-            {
-                output.Write(text[2] == 0xa8 ? "\\u2028"u8 : "\\u2029"u8);
-                return 3;
-            }
-
-            output.Write(one);
-            return 1;
-        }
-
-        byte letter = one switch
-        {
-            (byte)'"' or (byte)'\\' => one,
-            (byte)'\b' => (byte)'b',
-            (byte)'\f' => (byte)'f',
-            (byte)'\n' => (byte)'n',
-            (byte)'\r' => (byte)'r',
-            (byte)'\t' => (byte)'t',
-            _ => 0,
-        };
-        if (letter != 0)
-            output.Write([(byte)'\\', letter]);
+        Rune.DecodeFromUtf8(text, out Rune first, out int length);
+        if (GoJsonEscapes.Of((char)first.Value, html) is { } escape)
+            output.Advance(Encoding.ASCII.GetBytes(escape, output.GetSpan(escape.Length)));
         else
-            output.Write([(byte)'\\', (byte)'u', (byte)'0', (byte)'0', Hex(one >> 4), Hex(one & 15)]);
-        return 1;
+            output.Write(text[..length]);
+        return length;
     }
 
-    private static byte Hex(int digit) => (byte)(digit < 10 ? '0' + digit : 'a' + digit - 10);
+    private static byte[] EscapedAscii(bool html) => [.. from code in Enumerable.Range(0, 0x80) where GoJsonEscapes.Of((char)code, html) is not null select (byte)code];
 }

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text;
+using Tenet.Foundation.Text;
 
 namespace Tenet.CommandLine;
 
@@ -40,26 +40,7 @@ public sealed class GoJsonWriter
     /// <summary>Writes a string.</summary>
     public GoJsonWriter Text(string text)
     {
-        Separate().Append('"');
-        for (int i = 0; i < text.Length; i++)
-        {
-            char one = text[i];
-            _ = one switch
-            {
-                _ when char.IsSurrogate(one) => AppendPair(text, ref i),
-                '"' => _text.Append("\\\""),
-                '\\' => _text.Append("\\\\"),
-                '\b' => _text.Append("\\b"),
-                '\f' => _text.Append("\\f"),
-                '\n' => _text.Append("\\n"),
-                '\r' => _text.Append("\\r"),
-                '\t' => _text.Append("\\t"),
-                < ' ' or '<' or '>' or '&' or '\u2028' or '\u2029' => _text.Append("\\u").Append(((int)one).ToString("x4", CultureInfo.InvariantCulture)),
-                _ => _text.Append(one),
-            };
-        }
-
-        _text.Append('"');
+        GoJsonEscapes.Quote(Separate(), text);
         return this;
     }
 
@@ -104,13 +85,6 @@ public sealed class GoJsonWriter
         output.Write(ToString());
         _text.Clear();
     }
-
-    /// <summary>
-    /// Writes a surrogate pair. A single surrogate stands for a byte that is not UTF-8, for which Go writes the replacement character.
-    /// </summary>
-    private StringBuilder AppendPair(string text, ref int at) => at + 1 < text.Length && char.IsSurrogatePair(text[at], text[at + 1])
-        ? _text.Append(text[at]).Append(text[++at])
-        : _text.Append("\\ufffd");
 
     private GoJsonWriter Open(char bracket)
     {

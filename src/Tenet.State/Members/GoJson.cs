@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Tenet.Foundation.Text;
 
 namespace Tenet.State.Members;
 
@@ -93,40 +94,6 @@ internal sealed class GoJson
         _separate = true;
     }
 
-    private void AppendString(string value)
-    {
-        _text.Append('"');
-        foreach (char character in value)
-        {
-            switch (character)
-            {
-                case '"' or '\\':
-                    _text.Append('\\').Append(character);
-                    break;
-                case '\b':
-                    _text.Append("\\b");
-                    break;
-                case '\f':
-                    _text.Append("\\f");
-                    break;
-                case '\n':
-                    _text.Append("\\n");
-                    break;
-                case '\r':
-                    _text.Append("\\r");
-                    break;
-                case '\t':
-                    _text.Append("\\t");
-                    break;
-                case < ' ' or '<' or '>' or '&' or '\u2028' or '\u2029':
-                    _text.Append("\\u").Append(((int)character).ToString("x4", CultureInfo.InvariantCulture));
-                    break;
-                default:
-                    _text.Append(character);
-                    break;
-            }
-        }
-
-        _text.Append('"');
-    }
+    /// <summary>Released members store the replacement character itself, not its escape.</summary>
+    private void AppendString(string value) => GoJsonEscapes.Quote(_text, value, replacement: "\ufffd");
 }
