@@ -5,6 +5,7 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
 using Tenet.Foundation.Text;
+using Tenet.Offline.Output;
 using Tenet.Protocol.Errors;
 using Tenet.Undo.Plans;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Output;
+using Tenet.Offline.Output;
 
 namespace Tenet.Ctl.Checks;
 

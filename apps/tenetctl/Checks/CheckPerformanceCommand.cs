@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
+using Tenet.Offline.Output;
 
 namespace Tenet.Ctl.Checks;
 

@@ -5,6 +5,7 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
 using Tenet.Ctl.Times;
+using Tenet.Offline.Output;
 using Tenet.Undo.KeyFiles;
 using Tenet.Undo.Moments;
 using Tenet.Undo.Selecting;

@@ -6,6 +6,7 @@ using Tenet.Ctl.Connection;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
+using Tenet.Offline.Output;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Maintenance;
@@ -67,7 +68,7 @@ internal sealed class SnapshotDownload(Session session, string path)
 
     private async Task<long> FetchAsync(FileStream file, CallOptions options)
     {
-        using SnapshotProgress? progress = _console.ErrorIsTerminal ? new(_console.Error) : null;
+        using ProgressLine progress = new(_console);
         CopySpace space = CopySpace.Beside(OsFileSystem.Instance, _partPath);
         await foreach (SnapshotResponse response in session.Calls.ServerStreamAsync(MaintenanceMethods.Snapshot, new SnapshotRequest(), options, session.Cancellation))
         {
@@ -77,7 +78,7 @@ internal sealed class SnapshotDownload(Session session, string path)
                 space.Require(response.Blob.Length + (long)response.RemainingBytes);
             space.Take(response.Blob.Length);
             await file.WriteAsync(response.Blob.Memory, session.Cancellation);
-            progress?.Show(file.Position, (long)response.RemainingBytes);
+            progress.Show($"{ByteCounts.Format(file.Position)} of {ByteCounts.Format(file.Position + (long)response.RemainingBytes)}");
         }
 
         return file.Position;

@@ -4,7 +4,7 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Output;
+using Tenet.Offline.Output;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Wire;
 

@@ -3,6 +3,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
+using Tenet.Offline.Output;
 using Tenet.Undo;
 using Tenet.Undo.Moments;
 using Tenet.Undo.Reading;

@@ -74,8 +74,7 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
         bool isAutomatic = _to.IsGiven || (_member.Members > 1 && moment is not null);
         TimelineOrigin restored = await WithDatabaseAsync(flags.Files, _member.DataDirectory, async database =>
         {
-            IProgressLine progress = ProgressLine.Of(invocation.Console);
-            using var line = progress as IDisposable;
+            using ProgressLine progress = new(invocation.Console);
             MomentResolver resolver = new(archive, database, progress);
             (TimelineOrigin origin, string token) = isAutomatic ? await BuildAsync(archive, resolver, moment) : (BuildAsGiven(archive, resolver, moment), _member.Token);
             await _member.RunAsync(flags.Files, invocation, progress, database, skipHashCheck: true, origin, token);

@@ -67,8 +67,7 @@ internal static class BackupServing
     private static Task<ArchivedState> RestoreAsync(Invocation invocation, IFileSystem files, ArchiveReader archive, ArchiveTarget target, string data) =>
         BackupRestore.WithDatabaseAsync(files, data, async database =>
         {
-            IProgressLine progress = ProgressLine.Of(invocation.Console);
-            using var line = progress as IDisposable;
+            using ProgressLine progress = new(invocation.Console);
             ArchivedState state = new MomentResolver(archive, database, progress).Build(target);
             await new SnapshotRestore(files, OfflineCommands.Log(invocation), progress).RunAsync(new RestoreOptions { Snapshot = database, DataDirectory = data, SkipHashCheck = true });
             return state;

@@ -24,8 +24,7 @@ internal static class BackupVerification
 
     private static ArchiveFindings Examine(Invocation invocation, ArchiveReader archive, CancellationToken cancellation)
     {
-        IProgressLine progress = ProgressLine.Of(invocation.Console);
-        using var line = progress as IDisposable;
+        using ProgressLine progress = new(invocation.Console);
         IReadOnlyList<Timeline> timelines = archive.NamedOrAll();
         ArchiveFindings all = new(0, archive.Timelines.Damage, [], []);
         foreach (Timeline timeline in timelines)

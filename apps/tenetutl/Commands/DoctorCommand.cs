@@ -31,8 +31,7 @@ internal static class DoctorCommand
     {
         string format = globals.Format("simple", "json");
         DoctorReport report;
-        IProgressLine progress = ProgressLine.Of(invocation.Console);
-        using (progress as IDisposable)
+        using (ProgressLine progress = new(invocation.Console))
         {
             try
             {

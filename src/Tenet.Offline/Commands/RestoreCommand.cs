@@ -18,8 +18,7 @@ internal static class RestoreCommand
             if (invocation.Arguments.Count != 1)
                 throw new CommandException(ExitCode.BadArguments, "snapshot restore requires exactly one argument");
             flags.Check();
-            IProgressLine progress = ProgressLine.Of(invocation.Console);
-            using var line = progress as IDisposable;
+            using ProgressLine progress = new(invocation.Console);
             return await flags.RunAsync(files, invocation, progress, invocation.Arguments[0], skipHashCheck.Value, sourceWal: sourceWal.Value);
         };
         return command;

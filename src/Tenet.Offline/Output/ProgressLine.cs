@@ -3,37 +3,56 @@ using Tenet.CommandLine;
 
 namespace Tenet.Offline.Output;
 
-/// <summary>Shows the progress in one line of a terminal, which is updated at most ten times a second.</summary>
-internal sealed class ProgressLine(OutputWriter output, TimeProvider clock) : IProgressLine, IDisposable
+/// <summary>Shows the progress in one line of standard error, if that is a terminal. The line changes at most ten times a second.</summary>
+internal sealed class ProgressLine(CommandConsole console) : IProgressLine, IDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
-    private long _shownAt;
-    private int _width;
+    private const long PauseMilliseconds = 100;
+    private const string EraseToEnd = "\e[K";
 
-    /// <summary>Creates the progress output for a console: none if standard error is not a terminal.</summary>
-    public static IProgressLine Of(CommandConsole console) => console.ErrorIsTerminal ? new ProgressLine(console.Error, TimeProvider.System) : NoProgress.Instance;
+    private readonly Lock _lock = new();
+    private long _dueAt;
+    private bool _isWritten;
+
+    private bool IsDue => console.ErrorIsTerminal && Environment.TickCount64 >= _dueAt;
 
     public void Report(string what, long done, long all)
     {
-        long now = clock.GetTimestamp();
-        if (_shownAt != 0 && clock.GetElapsedTime(_shownAt, now) < Interval)
+        if (!IsDue)
             return;
-        _shownAt = now;
-        string text = all > 0
+        Show(all > 0
             ? string.Create(CultureInfo.InvariantCulture, $"{what}: {done * 100.0 / all:0} %")
-            : string.Create(CultureInfo.InvariantCulture, $"{what}: {done}");
-        output.Write($"\r{text.PadRight(_width)}");
-        output.Flush();
-        _width = text.Length;
+            : string.Create(CultureInfo.InvariantCulture, $"{what}: {done}"));
     }
 
-    /// <summary>Removes the line.</summary>
+    /// <summary>Shows the text, unless the last one was shown just before.</summary>
+    public void Show(string text)
+    {
+        if (!console.ErrorIsTerminal)
+            return;
+        lock (_lock)
+        {
+            if (!IsDue)
+                return;
+            _dueAt = Environment.TickCount64 + PauseMilliseconds;
+            Write(text);
+        }
+    }
+
+    /// <summary>Removes the line. Nothing is shown afterwards.</summary>
     public void Dispose()
     {
-        if (_width == 0)
-            return;
-        output.Write($"\r{new string(' ', _width)}\r");
-        output.Flush();
-        _width = 0;
+        lock (_lock)
+        {
+            _dueAt = long.MaxValue;
+            if (_isWritten)
+                Write("");
+        }
+    }
+
+    private void Write(string text)
+    {
+        _isWritten = text.Length > 0;
+        console.Error.Write($"\r{text}{EraseToEnd}");
+        console.Error.Flush();
     }
 }
