@@ -1,3 +1,6 @@
+using Tenet.Ctl.Members;
+using Tenet.Ctl.Usage;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Backups;
@@ -11,4 +14,12 @@ internal sealed record ArchiveAnswer(string Endpoint, BackupStatusResponse? Stat
     public ulong MemberId => Status?.Header?.MemberId ?? 0;
 
     public bool IsWriter => Status is { IsWriter: true };
+
+    public static ArchiveAnswer Of(string endpoint, MemberReply<BackupStatusResponse> reply) => new(endpoint, reply.Answer, reply switch
+    {
+        { Failure: null or { Code: StatusCode.Unimplemented } } => null,
+        { UrlFault: UrlFault.NoTls } => "not asked, because it has no TLS",
+        { UrlFault: UrlFault.Malformed } => PrintedText.Sentence(reply.Failure.Message),
+        _ => UsageErrors.Text(reply.Failure),
+    });
 }

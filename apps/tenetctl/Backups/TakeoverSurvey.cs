@@ -2,9 +2,9 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Members;
 using Tenet.Ctl.Usage;
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 
@@ -14,7 +14,7 @@ namespace Tenet.Ctl.Backups;
 /// Asks every member whether it could continue the archive. The first round finds the members and their keys; in the second, each judges itself. All calls use
 /// the login at the writer, because a learner takes none.
 /// </summary>
-internal sealed class TakeoverSurvey(Session atWriter, ArchiveSurvey search, IReadOnlyList<string> givenEndpoints)
+internal sealed class TakeoverSurvey(Session session, Session atWriter, ArchiveSurvey search)
 {
     /// <summary>Adds the members' answers to a search that has found a writer.</summary>
     public static async Task<ArchiveSurvey> RunAsync(Session session, Invocation calls, ArchiveSurvey search)
@@ -31,7 +31,7 @@ internal sealed class TakeoverSurvey(Session atWriter, ArchiveSurvey search, IRe
             return search with { Doubts = [$"cannot tell which members there are ({UsageErrors.Text(failure)})"] };
         }
 
-        return await new TakeoverSurvey(atWriter, search with { List = list }, session.Addresses).AskAllAsync();
+        return await new TakeoverSurvey(session, atWriter, search with { List = list }).AskAllAsync();
     }
 
     private static string? ObstacleOf(ArchiveAnswer answer) => answer.Status?.Obstacle is [_, ..] obstacle ? PrintedText.Sentence(obstacle) : null;
@@ -83,33 +83,22 @@ internal sealed class TakeoverSurvey(Session atWriter, ArchiveSurvey search, IRe
     private async Task<ArchiveAnswer?> FirstAsync(Member member, IEnumerable<string> urls)
     {
         using CancellationTokenSource isFound = CancellationTokenSource.CreateLinkedTokenSource(atWriter.Cancellation);
-        ArchiveAnswer[] answers = await Task.WhenAll(urls.Select(async url =>
-        {
-            ArchiveAnswer answer = await AskAsync(member, url, check: null, isFound.Token);
-            if (answer.Status is not null)
-                await isFound.CancelAsync();
-            return answer;
-        }));
-        return answers.FirstOrDefault(static answer => answer.Status is not null) ?? answers.FirstOrDefault();
+        MemberSurvey<ArchiveAnswer> survey = new(url => AskAsync(member, url, check: null, isFound.Token));
+        await survey.CollectAsync(() => Found() is null ? urls : []);
+        await isFound.CancelAsync();
+        await survey.FinishAsync();
+        return Found() ?? survey.Answers.ElementAtOrDefault(0);
+
+        ArchiveAnswer? Found() => survey.Answers.FirstOrDefault(static answer => answer.Status is not null);
     }
 
     private async Task<ArchiveAnswer> AskAsync(Member member, string url, BackupCheck? check, CancellationToken cancellation)
     {
-        if (WriterSearch.RefusalToAsk(url, givenEndpoints) is { } refusal)
-            return refusal;
-        try
-        {
-            BackupStatusResponse status = await atWriter.Calls.At(url).UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, atWriter.Bounded, cancellation);
-            bool isMember = status.Header?.MemberId == member.ID && status.Header.ClusterId == search.List!.Header?.ClusterId;
-            return isMember ? new(url, status) : new(url, Failure: "another member answers there");
-        }
-        catch (CallException failure)
-        {
-            return new(url, Failure: failure.Code == StatusCode.Unimplemented ? null : UsageErrors.Text(failure));
-        }
-        catch (Exception failure) when (failure is FormatException or OperationCanceledException && !atWriter.Cancellation.IsCancellationRequested)
-        {
-            return new(url, Failure: PrintedText.Sentence(failure.Message));
-        }
+        MemberReply<BackupStatusResponse> reply = await MemberCall.TryIfSafeAsync(
+            session, url, () => atWriter.Calls.At(url).UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, atWriter.Bounded, cancellation));
+        if (reply.Answer is not { } status)
+            return ArchiveAnswer.Of(url, reply);
+        bool isMember = status.Header?.MemberId == member.ID && status.Header.ClusterId == search.List!.Header?.ClusterId;
+        return isMember ? new(url, status) : new(url, Failure: "another member answers there");
     }
 }

@@ -3,9 +3,8 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Usage;
+using Tenet.Ctl.Members;
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 
@@ -29,13 +28,16 @@ internal sealed class WriterSearch : IAsyncDisposable
     private readonly TimeSpan _limit;
     private readonly CancellationTokenSource _ended;
     private readonly Dictionary<string, Session> _sessions = [];
-    private readonly OrderedDictionary<string, Task<ArchiveAnswer>> _questions = [];
+    private readonly string[] _given;
+    private readonly MemberSurvey<ArchiveAnswer> _survey;
     private readonly TaskCompletionSource<MemberListResponse?> _list = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _listing = Task.CompletedTask;
 
     private WriterSearch(Session session, Invocation calls)
     {
         (_session, _calls) = (session, calls);
+        _given = [.. session.Addresses.Select(MemberCall.WithScheme)];
+        _survey = new(AskAsync);
         _limit = TimeSpan.FromTicks(Math.Clamp(session.Bounded.Timeout.GetValueOrDefault().Ticks, 0, LimitMax.Ticks));
         _ended = CancellationTokenSource.CreateLinkedTokenSource(session.Cancellation);
         _ended.CancelAfter(_limit + Overtime);
@@ -46,9 +48,7 @@ internal sealed class WriterSearch : IAsyncDisposable
 
     private CallOptions Remaining => new() { Timeout = TimeSpan.FromTicks(Math.Max(0, (_limit - Stopwatch.GetElapsedTime(_begun)).Ticks)) };
 
-    private IEnumerable<ArchiveAnswer> Answers => _questions.Values.Where(static question => question.IsCompletedSuccessfully).Select(static question => question.Result);
-
-    private bool HasWriter => Answers.Any(static answer => answer.IsWriter);
+    private bool HasWriter => _survey.Answers.Any(static answer => answer.IsWriter);
 
     /// <summary>Searches within the command's timeout.</summary>
     /// <param name="session">Has the endpoints, the user and the files for TLS.</param>
@@ -61,88 +61,55 @@ internal sealed class WriterSearch : IAsyncDisposable
         return survey;
     }
 
-    /// <summary>A password or token must not travel in the clear because a member has said so. Null if the URL may be asked.</summary>
-    public static ArchiveAnswer? RefusalToAsk(string url, IEnumerable<string> givenEndpoints) =>
-        givenEndpoints.All(UsesTls) && !UsesTls(url) ? new(url, Failure: "not asked, because it has no TLS") : null;
-
     public async ValueTask DisposeAsync()
     {
-        await _ended.CancelAsync();
-        await Task.WhenAll([_listing, .. _questions.Values]);
-        foreach (Session one in _sessions.Values)
-            await one.DisposeAsync();
-        _ended.Dispose();
+        try
+        {
+            await _ended.CancelAsync();
+            await Task.WhenAll(_listing, _survey.FinishAsync());
+        }
+        finally
+        {
+            foreach (Session one in _sessions.Values)
+                await one.DisposeAsync();
+            _ended.Dispose();
+        }
     }
-
-    /// <summary>Spells an endpoint as the member list does, so that it is not asked twice.</summary>
-    public static string WithScheme(string endpoint) =>
-        endpoint.Contains("://", StringComparison.Ordinal) || endpoint.StartsWith("unix", StringComparison.Ordinal) ? endpoint : "http://" + endpoint;
-
-    private static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase) || url.StartsWith("unixs:", StringComparison.OrdinalIgnoreCase);
 
     private async Task<ArchiveSurvey> FindAsync()
     {
-        foreach (string endpoint in _session.Addresses.Select(WithScheme).Distinct())
-            _questions[endpoint] = AskAsync(endpoint, cluster: null);
+        _survey.Ask(_given);
         _listing = ListAsync([.. _sessions.Values]);
 
-        await WaitForWriterAsync(PauseAsync());
-        await WaitForWriterAsync(_list.Task, evenIfAllAnswered: true);
-        if (!HasWriter && await _list.Task is { } members)
-            AskOthers(members);
-        await WaitForWriterAsync(new TaskCompletionSource().Task);
+        await WaitForWriterAsync(_given, Task.WhenAll(PauseAsync(), _list.Task));
+        MemberListResponse? list = HasWriter ? null : await _list.Task;
+        await WaitForWriterAsync([.. _given, .. list?.Members.SelectMany(static member => member.ClientURLs) ?? []]);
 
         // A second writer may still answer, and the list has the names.
-        await Task.WhenAny(Task.WhenAll([_list.Task, .. _questions.Values]), PauseAsync());
-        ArchiveAnswer[] answers = [.. Answers];
-        ArchiveAnswer[] writers = await LeaderFirstAsync([.. answers.Where(static answer => answer.IsWriter).DistinctBy(static answer => answer.MemberId)]);
-        return new(answers, writers, _list.Task.IsCompleted ? await _list.Task : null);
+        Task pause = PauseAsync();
+        await Task.WhenAny(_list.Task, pause);
+        await _survey.CollectAsync(() => _survey.Urls, pause);
+        ArchiveAnswer[] writers = await LeaderFirstAsync([.. _survey.Answers.Where(static answer => answer.IsWriter).DistinctBy(static answer => answer.MemberId)]);
+        return new(_survey.Answers, writers, _list.Task.IsCompleted ? await _list.Task : null);
     }
 
     private Task PauseAsync() => Task.Delay(Patience, _ended.Token);
 
-    /// <summary>Waits until a writer has answered, <paramref name="end"/> has come, or all who were asked have answered.</summary>
-    private async Task WaitForWriterAsync(Task end, bool evenIfAllAnswered = false)
-    {
-        while (true)
-        {
-            // Taken before the answers are looked at, so that none is missed.
-            Task[] open = [.. _questions.Values.Where(static question => !question.IsCompleted)];
-            if (HasWriter || end.IsCompleted || (open.Length == 0 && !evenIfAllAnswered))
-                return;
-            await Task.WhenAny([end, .. open]);
-        }
-    }
+    private Task WaitForWriterAsync(string[] urls, Task? end = null) => _survey.CollectAsync(() => HasWriter ? [] : urls, end);
 
-    private void AskOthers(MemberListResponse list)
+    private async Task<ArchiveAnswer> AskAsync(string endpoint)
     {
-        foreach (string url in list.Members.SelectMany(static member => member.ClientURLs).Where(url => !_questions.ContainsKey(url)))
-            _questions[url] = RefusalToAsk(url, _session.Addresses) is { } refusal ? Task.FromResult(refusal) : AskAsync(url, list.Header?.ClusterId ?? 0);
-    }
-
-    /// <param name="endpoint">The address.</param>
-    /// <param name="cluster">The cluster whose member list has the address; null if the user gave it.</param>
-    private async Task<ArchiveAnswer> AskAsync(string endpoint, ulong? cluster)
-    {
-        try
+        MemberReply<BackupStatusResponse> reply = await MemberCall.TryIfSafeAsync(_session, endpoint, () =>
         {
             Session one = _sessions[endpoint] = _session.At(endpoint, _calls);
-            BackupStatusResponse status = await one.Calls.UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest(), Remaining, _ended.Token);
-            // A client URL such as localhost:2379 can lead somewhere else from here.
-            return cluster is null || cluster == (status.Header?.ClusterId ?? 0) ? new(endpoint, status) : new(endpoint, Failure: "a member of another cluster answers there");
-        }
-        catch (CallException exception)
-        {
-            return new(endpoint, Failure: exception.Code == StatusCode.Unimplemented ? null : UsageErrors.Text(exception));
-        }
-        catch (CommandException malformed)
-        {
-            return new(endpoint, Failure: PrintedText.Sentence(malformed.Message));
-        }
-        catch (OperationCanceledException)
-        {
-            return new(endpoint, Failure: CallErrors.DeadlineExceeded);
-        }
+            return one.Calls.UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest(), Remaining, _ended.Token);
+        });
+        if (reply.Answer is not { } status || _given.Contains(endpoint))
+            return ArchiveAnswer.Of(endpoint, reply);
+
+        // A client URL such as localhost:2379 can lead somewhere else from here.
+        ulong cluster = (await _list.Task)?.Header?.ClusterId ?? 0;
+        return cluster == (status.Header?.ClusterId ?? 0) ? new(endpoint, status) : new(endpoint, Failure: "a member of another cluster answers there");
     }
 
     /// <summary>Takes the first list that arrives. It is not linearizable, because the archive matters most when there is no quorum.</summary>
@@ -177,14 +144,5 @@ internal sealed class WriterSearch : IAsyncDisposable
     private async Task<TResponse?> TryCallAsync<TRequest, TResponse>(Session one, ClientMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellation)
         where TRequest : class
         where TResponse : class
-    {
-        try
-        {
-            return await one.Calls.UnaryAsync(method, request, Remaining, cancellation);
-        }
-        catch (Exception exception) when (exception is CallException or OperationCanceledException)
-        {
-            return null;
-        }
-    }
+        => (await MemberCall.TryAsync(_session, () => one.Calls.UnaryAsync(method, request, Remaining, cancellation))).Answer;
 }

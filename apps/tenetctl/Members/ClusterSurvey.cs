@@ -38,16 +38,10 @@ internal sealed class ClusterSurvey
     public static async Task<ClusterSurvey> TakeAsync(Session session, TenetClient client, TenetClient anonymous, bool linearizable)
     {
         ClusterSurvey survey = new(await client.Invoker.UnaryAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = linearizable }, session.Bounded));
-        IEnumerable<(string Url, Member? Owner)> named = survey.Members.SelectMany(static member => member.ClientURLs.Select(url => (url, (Member?)member)));
-        IEnumerable<(string Url, Member? Owner)> places = named.Concat(session.Addresses.Select(static address => (address, (Member?)null)));
-        MemberAnswer?[] answers = await Task.WhenAll(places.DistinctBy(static place => place.Url).Select(place =>
-            survey.AskAsync((place.Owner is { IsLearner: true } ? anonymous : client).Invoker, place.Url, place.Owner, session.Bounded)));
-        foreach (MemberAnswer? answer in answers)
-        {
-            if (answer is not null)
-                survey._answers.TryAdd(answer.MemberId, answer);
-        }
-
+        MemberSurvey<MemberAnswer?> statuses = new(url => survey.AskAsync(session, client, anonymous, url));
+        await statuses.CollectAsync(() => survey.Members.SelectMany(static member => member.ClientURLs).Concat(session.Addresses));
+        foreach (MemberAnswer answer in statuses.Answers.OfType<MemberAnswer>())
+            survey._answers.TryAdd(answer.MemberId, answer);
         return survey;
     }
 
@@ -85,23 +79,18 @@ internal sealed class ClusterSurvey
     /// <summary>The name of a member, or its ID if it has not started yet.</summary>
     public static string NameOf(Member member) => TerminalText.Safe(member.Name.Length > 0 ? member.Name : member.ID.ToString("x"));
 
-    private async Task<MemberAnswer?> AskAsync(ClientInvoker calls, string url, Member? owner, CallOptions options)
+    private async Task<MemberAnswer?> AskAsync(Session session, TenetClient client, TenetClient anonymous, string url)
     {
-        try
-        {
-            StatusResponse status = await calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), options);
+        Member? owner = Members.FirstOrDefault(member => member.ClientURLs.Contains(url));
+        ClientInvoker calls = (owner is { IsLearner: true } ? anonymous : client).Invoker;
+        MemberReply<StatusResponse> reply = await MemberCall.TryAsync(session, () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded));
+        if (reply.Answer is { } status)
             return new(status.Header.MemberId, url, status);
-        }
-        catch (CallException refusal) when (owner is { IsLearner: true } && refusal.Message == EtcdErrors.UserNameIsEmpty.Message)
-        {
+        if (owner is { IsLearner: true } && reply.Failure!.Message == EtcdErrors.UserNameIsEmpty.Message)
             return new(owner.ID, url, null);
-        }
-        catch (Exception exception) when (exception is CallException or FormatException)
-        {
-            if (exception is CallException failure)
-                _failures[url] = failure;
-            return null;
-        }
+        if (reply.UrlFault == UrlFault.None)
+            _failures[url] = reply.Failure!;
+        return null;
     }
 }
 

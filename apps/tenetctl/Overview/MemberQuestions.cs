@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
-using Tenet.Ctl.Backups;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Members;
 using Tenet.Ctl.Space;
 using Tenet.Ctl.Usage;
 using Tenet.Protocol.Calls;
@@ -122,23 +122,15 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
         }
     }
 
-    private async Task<(TResponse? Answer, CallException? Failure)> CallAsync<TRequest, TResponse>(
+    private Task<MemberReply<TResponse>> CallAsync<TRequest, TResponse>(
         string url, ClientMethod<TRequest, TResponse> method, TRequest request, TimeSpan more = default)
         where TRequest : class
         where TResponse : class
-    {
-        if (WriterSearch.RefusalToAsk(url, session.Addresses) is not null)
-            return (null, new(StatusCode.FailedPrecondition, "its client URL has no TLS, unlike the endpoints"));
-        try
+        => MemberCall.TryIfSafeAsync(session, url, () =>
         {
             Channel channel = session.Calls.At(url).Pool.All[0].Channel;
-            return (await channel.UnaryAsync(method, request, new CallOptions { Timeout = _limit + more }, _token, session.Cancellation), null);
-        }
-        catch (Exception failure) when (failure is CallException or FormatException)
-        {
-            return (null, failure as CallException ?? new(StatusCode.InvalidArgument, failure.Message));
-        }
-    }
+            return channel.UnaryAsync(method, request, new CallOptions { Timeout = _limit + more }, _token, session.Cancellation);
+        });
 
     /// <summary>A member hangs up on such a client, and the failure often has no reason.</summary>
     private bool HasOwnCertificateExpired() => TlsFiles.Of(globals).Load()?.ClientCertificateContext?.TargetCertificate.NotAfter < TimeProvider.System.GetUtcNow();

@@ -1,4 +1,4 @@
-using Tenet.Ctl.Backups;
+using Tenet.Ctl.Members;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
@@ -13,11 +13,12 @@ namespace Tenet.Ctl.Overview;
 internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<string> endpoints, IReadOnlyList<string> hints)
 {
     private readonly string[] _given = [.. endpoints.Select(Spelled).Distinct()];
-    private readonly OrderedDictionary<string, Task<Sighting>> _asked = [];
+    private readonly MemberSurvey<Sighting> _sightings = new(questions.AskAsync);
     private readonly Dictionary<SurveyedMember, string> _endpoints = new(ReferenceEqualityComparer.Instance);
-    private Sighting[] _seen = [];
 
-    private IEnumerable<Sighting> OfCluster => _seen.Where(static one => one.Header is not null).GroupBy(static one => one.Header!.ClusterId).Take(1).SelectMany(static same => same);
+    private IReadOnlyList<Sighting> Seen => _sightings.Answers;
+
+    private IEnumerable<Sighting> OfCluster => Seen.Where(static one => one.Header is not null).GroupBy(static one => one.Header!.ClusterId).Take(1).SelectMany(static same => same);
 
     private IReadOnlyList<Member>? Members => OfCluster.Where(static one => one.Members is [_, ..]).MaxBy(static one => one.Facts.Status?.RaftAppliedIndex ?? 0)?.Members;
 
@@ -28,7 +29,7 @@ internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<stri
 
         // A busy cluster moves on while connections are opened. Now they are open, so the answers are of one moment.
         if (survey.Members.Any(member => survey.LagOf(member) > CommonFindings.LagMax))
-            survey = await SearchAsync(_seen.Where(static one => one.Header is not null).Select(static one => one.Url));
+            survey = await SearchAsync(Seen.Where(static one => one.Header is not null).Select(static one => one.Url));
         if (survey.Writer() is { } writer)
             await CheckTakeoversAsync([.. survey.Members.Where(static member => member.Archive is not null)], writer);
         return survey;
@@ -37,24 +38,15 @@ internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<stri
     /// <returns>Null if the member has no address.</returns>
     public string? EndpointOf(SurveyedMember member) => _endpoints.GetValueOrDefault(member);
 
-    private static string Spelled(string endpoint) => Phrases.WithoutUrlSecrets(WriterSearch.WithScheme(endpoint));
+    private static string Spelled(string endpoint) => Phrases.WithoutUrlSecrets(MemberCall.WithScheme(endpoint));
 
     private static SurveyedMember Absent(string kind, string text) => new() { Gap = new SurveyGap { Kind = kind, Text = text } };
 
     private async Task<HealthSurvey> SearchAsync(IEnumerable<string> first)
     {
-        foreach (string url in first)
-            _asked[url] = questions.AskAsync(url);
-        while (true)
-        {
-            _seen = await Task.WhenAll(_asked.Values.Where(static question => question.IsCompleted));
-            string[] awaited = [.. Wanted().Except(_seen.Select(static one => one.Url))];
-            if (awaited.Length == 0)
-                return Survey();
-            foreach (string url in awaited.Where(url => !_asked.ContainsKey(url)))
-                _asked[url] = questions.AskAsync(url);
-            await Task.WhenAny(awaited.Select(url => _asked[url]));
-        }
+        _sightings.Ask(first);
+        await _sightings.CollectAsync(Wanted);
+        return Survey();
     }
 
     /// <summary>An answer without a report may be a proxy's, so that member is asked at its own address too.</summary>
@@ -66,13 +58,13 @@ internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<stri
     private HealthSurvey Survey()
     {
         if (Members is not { } members)
-            return new HealthSurvey { IsUnlisted = true, Members = { _seen.Select(one => Entered(one, new Member { Name = one.Url })) } };
+            return new HealthSurvey { IsUnlisted = true, Members = { Seen.Select(one => Entered(one, new Member { Name = one.Url })) } };
         IEnumerable<string> known = members.SelectMany(static member => member.ClientURLs.Select(Spelled))
             .Concat(OfCluster.Where(one => members.Any(member => member.ID == one.Header!.MemberId)).Select(static one => one.Url));
         return new HealthSurvey
         {
             Members = { members.OrderBy(static member => member.Name, StringComparer.Ordinal).Select(Surveyed) },
-            Strays = { _seen.IntersectBy(_given.Except(known), static one => one.Url).Select(Stray) },
+            Strays = { Seen.IntersectBy(_given.Except(known), static one => one.Url).Select(Stray) },
         };
     }
 
@@ -83,7 +75,7 @@ internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<stri
     {
         if (Found(member) is { } found)
             return Entered(found, member);
-        return _seen.IntersectBy(member.ClientURLs.Select(Spelled), static one => one.Url).MinBy(static one => one.Facts.IsSilent()) switch
+        return Seen.IntersectBy(member.ClientURLs.Select(Spelled), static one => one.Url).MinBy(static one => one.Facts.IsSilent()) switch
         {
             null => new(Absent(Gaps.Silent, "it has no client URL")) { Listed = member },
             { Header: null } failed => Entered(failed, member),

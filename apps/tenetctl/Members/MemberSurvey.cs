@@ -1,0 +1,45 @@
+namespace Tenet.Ctl.Members;
+
+/// <summary>
+/// Asks the addresses of members at the same time, so that a silent one holds up no other. A command brings its question, and says from the answers so
+/// far whose answers it still wants: a member list adds addresses, and finding the right member ends the survey.
+/// </summary>
+/// <param name="ask">Asks one address through <see cref="MemberCall"/>, with a time limit. Silence is an answer too.</param>
+internal sealed class MemberSurvey<TAnswer>(Func<string, Task<TAnswer>> ask)
+{
+    private readonly OrderedDictionary<string, Task<TAnswer>> _questions = [];
+
+    /// <summary>The addresses that were asked.</summary>
+    public IEnumerable<string> Urls => _questions.Keys;
+
+    /// <summary>The answers at the last look, in the order of the questions. They hold still while a command judges them.</summary>
+    public IReadOnlyList<TAnswer> Answers { get; private set; } = [];
+
+    /// <summary>Asks without waiting. Earlier answers of these addresses are replaced.</summary>
+    public void Ask(IEnumerable<string> urls)
+    {
+        foreach (string url in urls.Distinct())
+            _questions[url] = ask(url);
+    }
+
+    /// <summary>Waits until all wanted addresses have answered, and asks those that are new. Other questions stay open.</summary>
+    /// <param name="wanted">Is called again whenever a wanted answer has joined <see cref="Answers"/>.</param>
+    /// <param name="end">Ends the wait early.</param>
+    public async Task CollectAsync(Func<IEnumerable<string>> wanted, Task? end = null)
+    {
+        while (true)
+        {
+            string[] answered = [.. Urls.Where(url => _questions[url].IsCompleted)];
+            Answers = await Task.WhenAll(answered.Select(url => _questions[url]));
+            string[] awaited = [.. wanted().Except(answered)];
+            if (awaited.Length == 0 || end is { IsCompleted: true })
+                return;
+            Ask(awaited.Where(url => !_questions.ContainsKey(url)));
+            IEnumerable<Task> open = awaited.Select(url => _questions[url]);
+            await Task.WhenAny(end is null ? open : open.Append(end));
+        }
+    }
+
+    /// <summary>Waits until no question is open.</summary>
+    public async Task FinishAsync() => Answers = await Task.WhenAll(_questions.Values);
+}
