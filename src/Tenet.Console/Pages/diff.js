@@ -1,6 +1,4 @@
 import { h } from './dom.js';
-import { isSecret } from './secrets.js';
-import { behindSecretNote } from './value-notes.js';
 
 // Texts with more differences than this are shown as removed and added as a whole.
 const editsMax = 1500;
@@ -86,12 +84,6 @@ function marked(line, partner) {
   if (start + end < most / 2) return line;
   const part = (from, to) => a.slice(from, to).join('');
   return [part(0, start), h('mark', {}, part(start, a.length - end)), part(a.length - end)];
-}
-
-/** Shows the differences of two texts. Those of a Secret wait until somebody asks for them. */
-export function showChanges(before, after) {
-  if (before === after || ![before, after].some(isSecret)) return showLineChanges(before, after);
-  return behindSecretNote(false, isShown => isShown ? showLineChanges(before, after) : h('p', { class: 'empty' }, 'The values differ.'));
 }
 
 /** Shows the differences, with three lines around each. */

@@ -141,7 +141,7 @@ export class KeyDetails {
     const form = () => this.#form;
     const isWritable = mayWrite(record.key);
     return [
-      button(() => copy(copyOf(record.value, form() === 'image' ? 'hex' : form())), { icon: 'copy', text: 'Copy', class: 'for-stored' }),
+      button(() => copy(copyOf(record.key, record.value, form() === 'image' ? 'hex' : form())), { icon: 'copy', text: 'Copy', class: 'for-stored' }),
       isWritable && !this.#atRevision && button(() => this.#edit(), { icon: 'edit', text: 'Edit', title: 'Edit (e)', class: 'for-stored' }),
       menu('More for this key', () => [
         { text: 'Save as a file', run: () => download(show(record.key).split('/').at(-1) || 'value', toArray(record.value)) },
@@ -175,15 +175,15 @@ export class KeyDetails {
       this.#body.replaceChildren(h('p', { class: 'empty' }, record === undefined ? 'Reading…' : this.#atRevision ? `The key did not exist at revision ${number(this.#atRevision)}.` : 'This key does not exist. Its history may show what it was.'));
       return;
     }
-    const forms = formsOf(record.value);
+    const forms = formsOf(record.key, record.value);
     this.#form = (forms.find(([form]) => form === this.#preferred.get(forms[0][0])) ?? forms[0])[0];
-    const value = h('div', { class: 'scroll' }, showValue(record.value, this.#form));
+    const value = h('div', { class: 'scroll' }, showValue(record.key, record.value, this.#form));
     const top = this.#shown === record.key ? this.#body.querySelector(':scope > .scroll')?.scrollTop : 0;
     this.#shown = record.key;
     this.#body.replaceChildren(h('div', { class: 'bar small', hidden: forms.length === 1 }, choice('Form of the value', forms, this.#form, form => {
       this.#form = form;
       this.#preferred.set(forms[0][0], form);
-      value.replaceChildren(showValue(record.value, form));
+      value.replaceChildren(showValue(record.key, record.value, form));
     })), value);
     value.scrollTop = top ?? 0;
   }
@@ -194,7 +194,7 @@ export class KeyDetails {
     const record = this.#record;
     if (decode(record.value) === null) throw new Error('This value is no text. Export it, change the file and import that, or write the value with a program.');
     const editor = await editValue(record, {
-      isJson: this.#form !== 'text' && formsOf(record.value).some(([name]) => name === 'json'),
+      isJson: this.#form !== 'text' && formsOf(record.key, record.value).some(([name]) => name === 'json'),
       left: () => this.#stopEditing(),
       saved: async revision => {
         tell('Saved', revision ? { text: 'Undo', run: () => this.#restore(record.key, record.value, revision) } : undefined);

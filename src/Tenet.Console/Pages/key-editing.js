@@ -32,7 +32,7 @@ async function settle(key, mine) {
     title: 'Somebody has changed this key meanwhile',
     isWide: true,
     body: theirs
-      ? [h('p', {}, 'What your value would change in theirs:'), showValueChanges(theirs.value, mine)]
+      ? [h('p', {}, 'What your value would change in theirs:'), showValueChanges(key, theirs.value, mine)]
       : [h('p', {}, 'The key has been deleted. Saving creates it again.')],
     yes: 'Save mine',
     submit: async () => {

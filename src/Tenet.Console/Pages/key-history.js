@@ -6,6 +6,7 @@ import { showValueChanges } from './values.js';
 
 /** All changes of a key that are not compacted, the newest first, each with what it changed. New ones appear by themselves. */
 export class KeyHistory {
+  #key;
   #source;
   #changes = [];
   /** The revision of the change that was chosen; 0 for the newest. */
@@ -31,6 +32,7 @@ export class KeyHistory {
       this.#take(Math.max(0, Math.min(this.#changes.length - 1, this.#index + by)));
     });
     this.#change.replaceChildren(h('p', { class: 'empty' }, 'Reading…'));
+    this.#key = key;
     this.#source = new KeyVersions(key, () => this.#paintSoon());
   }
 
@@ -106,6 +108,6 @@ export class KeyHistory {
         h('span', { class: 'grow' }),
         button(() => this.atRevision(change.revision), { text: 'All keys at this revision', icon: 'clock' }),
         this.restore && !change.isDeleted && index > 0 && button(attempt(restore), { text: 'Restore', icon: 'restore' })),
-      showValueChanges(before?.isDeleted ? undefined : before?.value, change.isDeleted ? undefined : change.value));
+      showValueChanges(this.#key, before?.isDeleted ? undefined : before?.value, change.isDeleted ? undefined : change.value));
   }
 }

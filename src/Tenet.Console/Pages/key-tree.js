@@ -150,7 +150,7 @@ export class KeyTree {
 
   #take({ key, value, revision, version, lease }, { prefix, depth }, found) {
     if (this.text) {
-      const match = show(key).toLowerCase().includes(this.text) ? '' : this.searchesValues ? this.#matchIn(value) : null;
+      const match = show(key).toLowerCase().includes(this.text) ? '' : this.searchesValues ? this.#matchIn(key, value) : null;
       if (match === null) return;
       this.matches++;
       found.push({ key, name: key, depth, revision, version, lease, found: match });
@@ -169,10 +169,10 @@ export class KeyTree {
   }
 
   /** The part of a value with the text; null if it does not contain it. Values that are no text, such as objects of Kubernetes, may have texts in them. */
-  #matchIn(value) {
+  #matchIn(key, value) {
     const text = decode(value) ?? value;
     const at = text.toLowerCase().indexOf(this.text);
-    if (at >= 0 && isSecret(value)) return 'in a Secret';
+    if (at >= 0 && isSecret(key, value)) return 'in a Secret';
     return at < 0 ? null : `${at > 12 ? '…' : ''}${text.slice(Math.max(0, at - 12), at + 80)}`.replace(/\s+/g, ' ');
   }
 

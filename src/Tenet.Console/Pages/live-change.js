@@ -32,16 +32,16 @@ export const changeCells = change => [
   h('span', { class: 'number', role: 'gridcell' }, number(change.revision)),
   h('span', { class: 'what', role: 'gridcell' }, change.what),
   h('span', { class: 'name', role: 'gridcell' }, h('span', { dir: 'ltr' }, show(change.key))),
-  h('span', { class: 'preview', role: 'gridcell' }, change.what === 'deleted' ? '' : previewOf(change.value)),
+  h('span', { class: 'preview', role: 'gridcell' }, change.what === 'deleted' ? '' : previewOf(change.key, change.value)),
 ];
 
 /** @type {(change: Change) => HTMLElement[]} */
-function differencesOf({ what, value, before }) {
+function differencesOf({ key, what, value, before }) {
   /** @type {(text: string) => HTMLElement} */
   const say = text => h('p', { class: 'empty' }, text);
-  if (before === null && what !== 'created') return [say('The earlier value was compacted.'), ...value ? [showValueChanges('', value)] : []];
+  if (before === null && what !== 'created') return [say('The earlier value was compacted.'), ...value ? [showValueChanges(key, '', value)] : []];
   if (!value && !before) return [say(what === 'deleted' ? 'The value was empty.' : 'The value is empty.')];
-  return [showValueChanges(before, value)];
+  return [showValueChanges(key, before, value)];
 }
 
 /**

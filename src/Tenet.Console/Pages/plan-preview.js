@@ -49,7 +49,7 @@ const plainRow = (key, remark = '') => h('div', { class: 'plan-row' }, h('span',
  */
 async function differencesOf({ key, before, after }, { valuesAt }) {
   const old = before && valuesAt ? await read(key, valuesAt) : before;
-  return showValueChanges(old?.value, after?.value);
+  return showValueChanges(key, old?.value, after?.value);
 }
 
 /** @type {(change: Change) => string} */

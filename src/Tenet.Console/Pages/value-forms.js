@@ -24,13 +24,14 @@ export const imageType = value => images.find(([, start]) => start.test(value.sl
 
 /**
  * The forms in which a value can be shown, the best one first.
+ * @param {string} key
  * @param {string} value
  * @returns {[name: string, title: string][]}
  */
-export function formsOf(value) {
+export function formsOf(key, value) {
   const text = decode(value);
   const object = identityOf(value);
-  const isHidden = isSecret(value);
+  const isHidden = isSecret(key, value);
   const isJson = !object && !isHidden && text !== null && /^\s*[[{]/.test(text) && parse(text) !== null;
   /** @type {[name: string, title: string, fits: unknown][]} */
   const all = [
@@ -49,14 +50,15 @@ export function formsOf(value) {
 
 /**
  * The value in a form. Throws if it is a damaged object of Kubernetes.
+ * @param {string} key
  * @param {string} value
  * @param {string} form
  * @param {boolean} showsSecret
  * @param {{ other?: string, mark?: string }} [compared] The version of a Secret that this one is compared with.
  * @returns {Pieces}
  */
-export function piecesIn(value, form, showsSecret, { other, mark } = {}) {
-  const isHidden = !showsSecret && isSecret(value);
+export function piecesIn(key, value, form, showsSecret, { other, mark } = {}) {
+  const isHidden = !showsSecret && isSecret(key, value);
   if (form.startsWith('kubernetes')) {
     const object = objectIn(value, form);
     const shown = isHidden ? masked(object, { other: other ? objectIn(other, form) : undefined, mark }) : object;
@@ -99,36 +101,38 @@ function hex(value) {
 
 /**
  * One line for a list: the kind and name of an object of Kubernetes, the beginning of a text, or the size of other bytes.
+ * @param {string} key
  * @param {string} value
  * @param {number} [length]
  * @returns {string}
  */
-export function previewOf(value, length = 300) {
+export function previewOf(key, value, length = 300) {
   const object = identityOf(value);
   if (object) return `${object.kind} ${object.name}`.slice(0, length);
-  if (isSecret(value)) return 'Secret';
+  if (isSecret(key, value)) return 'Secret';
   if (encryptionOf(value)) return `encrypted, ${size(value.length)}`;
   return decode(value)?.slice(0, length) ?? size(value.length);
 }
 
 /**
  * Two values as texts to compare, in the best form that both have and in which they differ. The texts are equal only if the values are, or if the form is ''.
+ * @param {string} key
  * @param {string} before Empty if there is none.
  * @param {string} after
  * @param {boolean} showsSecret
  * @returns {{ form: string, texts: [string, string] }}
  */
-export function textsToCompare(before, after, showsSecret) {
+export function textsToCompare(key, before, after, showsSecret) {
   const values = [before, after].filter(Boolean);
-  const offered = values.map(value => formsOf(value).map(([name]) => name));
+  const offered = values.map(value => formsOf(key, value).map(([name]) => name));
   const shared = ['kubernetes', 'json', 'text', 'hex'].filter(name => offered.every(names => names.includes(name)));
   if (shared[0] === 'kubernetes') shared.splice(1, 0, 'kubernetes-managed');
   // The bytes of another value beside a Secret may be a copy of its data.
-  const isHidden = !showsSecret && values.some(isSecret);
-  const forms = isHidden ? shared.filter(name => name.startsWith('kubernetes') && values.every(isSecret)) : shared;
+  const isHidden = !showsSecret && values.some(value => isSecret(key, value));
+  const forms = isHidden ? shared.filter(name => name.startsWith('kubernetes') && values.every(value => isSecret(key, value))) : shared;
   for (const form of forms) {
     /** @type {(value: string, other: string, mark: string) => string} */
-    const text = (value, other, mark) => value && textOf(piecesIn(value, form, showsSecret, { other, mark }));
+    const text = (value, other, mark) => value && textOf(piecesIn(key, value, form, showsSecret, { other, mark }));
     try {
       /** @type {[string, string]} */
       const texts = [text(before, after, 'before'), text(after, before, 'after')];

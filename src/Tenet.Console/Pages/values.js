@@ -1,4 +1,4 @@
-// Values on the screen. All functions take bytes.
+// Values on the screen. All functions take bytes. They need the key, because it can make a value a Secret.
 import { codeBundle } from './bundles.js';
 import { toArray } from './bytes.js';
 import { showLineChanges } from './diff.js';
@@ -10,7 +10,6 @@ import { isSecret } from './secrets.js';
 import { formsOf, imageType, piecesIn, textsToCompare } from './value-forms.js';
 import { behindSecretNote, noted } from './value-notes.js';
 
-export { isSecret } from './secrets.js';
 export { formsOf, previewOf } from './value-forms.js';
 
 /** @import { Pieces } from './value-forms.js' */
@@ -27,64 +26,68 @@ addEventListener('hashchange', () => { revealed = ''; });
 
 /**
  * The value in one of its forms as pieces that can be shown and copied. A Secret is masked as it is on the screen, so this is no text to edit.
+ * @param {string} key
  * @param {string} value
  * @param {string} form
  */
-export function piecesOf(value, form) {
+export function piecesOf(key, value, form) {
   try {
-    return piecesIn(value, formFor(value, form), value === revealed);
+    return piecesIn(key, value, formFor(key, value, form), value === revealed);
   } catch {
-    return piecesIn(value, 'hex', value === revealed);
+    return piecesIn(key, value, 'hex', value === revealed);
   }
 }
 
 /**
  * A form that the value lacks stands for its best one.
+ * @param {string} key
  * @param {string} value
  * @param {string} wanted
  */
-function formFor(value, wanted) {
-  const forms = formsOf(value).map(([name]) => name);
+function formFor(key, value, wanted) {
+  const forms = formsOf(key, value).map(([name]) => name);
   return forms.includes(wanted) ? wanted : forms[0];
 }
 
-/** @type {(value: string, form: string) => string} */
-export const copyOf = (value, form) => textOf(piecesOf(value, form));
+/** @type {(key: string, value: string, form: string) => string} */
+export const copyOf = (key, value, form) => textOf(piecesOf(key, value, form));
 
 /**
  * An element that shows the value.
+ * @param {string} key
  * @param {string} value
  * @param {string} wanted
  * @returns {HTMLElement}
  */
-export function showValue(value, wanted) {
+export function showValue(key, value, wanted) {
   if (value !== revealed) revealed = '';
   if (value.length === 0) return h('p', { class: 'empty' }, 'The value is empty.');
-  const form = formFor(value, wanted);
+  const form = formFor(key, value, wanted);
   if (form === 'image') return showImage(value);
   const needs = [form !== 'hex' && codeBundle.module === undefined && codeBundle.load(), form !== 'hex' && lacksFieldNames(value) && loadFieldNames()];
   return after(needs, () => {
-    if (!isSecret(value)) return showText(value, form, false);
+    if (!isSecret(key, value)) return showText(key, value, form, false);
     return behindSecretNote(value === revealed, isShown => {
       revealed = isShown ? value : '';
-      return showText(value, form, isShown);
+      return showText(key, value, form, isShown);
     });
   });
 }
 
 /**
  * An element with the differences of two values, in the form that fits both.
+ * @param {string} key
  * @param {string | null | undefined} from Nothing if there is no value.
  * @param {string | null | undefined} to
  * @returns {HTMLElement}
  */
-export function showValueChanges(from, to) {
+export function showValueChanges(key, from, to) {
   const values = [from ?? '', to ?? ''];
   if (values[0] === values[1]) return showLineChanges('', '');
-  const hasSecret = values.some(isSecret);
+  const hasSecret = values.some(value => isSecret(key, value));
   /** @param {boolean} showsSecret */
   const changes = showsSecret => {
-    const { form, texts } = textsToCompare(values[0], values[1], showsSecret);
+    const { form, texts } = textsToCompare(key, values[0], values[1], showsSecret);
     if (form === '') return h('p', { class: 'empty' }, hasSecret && !showsSecret ? 'The values differ.' : 'The values differ only after their first 256 kB.');
     const lines = showLineChanges(...texts);
     if (form === 'hex') return withEncryptionNote(values, lines);
@@ -112,18 +115,19 @@ function showImage(value) {
 }
 
 /**
+ * @param {string} key
  * @param {string} value
  * @param {string} form
  * @param {boolean} showsSecret
  * @returns {HTMLElement}
  */
-function showText(value, form, showsSecret) {
+function showText(key, value, form, showsSecret) {
   let pieces;
   try {
-    pieces = piecesIn(value, form, showsSecret);
+    pieces = piecesIn(key, value, form, showsSecret);
   } catch (failure) {
     const cause = /** @type {Error} */ (failure).message;
-    return noted(`This value cannot be read in this form, so these are its bytes. ${cause}`, showText(value, 'hex', showsSecret));
+    return noted(`This value cannot be read in this form, so these are its bytes. ${cause}`, showText(key, value, 'hex', showsSecret));
   }
 
   if (form === 'hex') return withEncryptionNote([value], plain(pieces, false));

@@ -8,11 +8,13 @@ import { useFieldNames } from '../../../src/Tenet.Console/Pages/kubernetes.js';
 import { isSecret } from '../../../src/Tenet.Console/Pages/secrets.js';
 import { formsOf, piecesIn, previewOf, textsToCompare } from '../../../src/Tenet.Console/Pages/value-forms.js';
 import { yamlText } from '../../../src/Tenet.Console/Pages/yaml-text.js';
+import secretCases from '../Kubernetes/secret-cases.json' with { type: 'json' };
 
 useFieldNames(table);
 
+const anyKey = '/any';
 const sample = name => fs.readFileSync(new URL(`../Kubernetes/${name}`, import.meta.url), 'latin1');
-const read = (value, form = 'kubernetes', showsSecret = false) => textOf(piecesIn(value, form, showsSecret));
+const read = (value, form = 'kubernetes', showsSecret = false) => textOf(piecesIn(anyKey, value, form, showsSecret));
 const varint = number => number < 128 ? String.fromCharCode(number) : String.fromCharCode(number & 127 | 128) + varint(number >> 7);
 const field = (number, bytes) => varint(number * 8 + 2) + varint(bytes.length) + bytes;
 const object = (apiVersion, kind, bytes) => 'k8s\0' + field(1, field(1, apiVersion) + field(2, kind)) + field(2, field(1, field(1, 'one')) + bytes);
@@ -35,7 +37,7 @@ test('a Deployment reads as kubectl prints it', () => {
 
 test('managed fields have a form of their own, also in a custom resource', () => {
   for (const value of [sample('Role-reader.pb'), sample('Backup-nightly.pb')]) {
-    assert.equal(formsOf(value)[0][0], 'kubernetes');
+    assert.equal(formsOf(anyKey, value)[0][0], 'kubernetes');
     assert.doesNotMatch(read(value) + read(value, 'kubernetes-json'), /managedFields/);
     assert.match(read(value, 'kubernetes-managed'), /managedFields:\n {2}- apiVersion/);
   }
@@ -55,7 +57,7 @@ test('a value that is cut or changed anywhere has forms, and is compared', () =>
   const whole = sample('Role-reader.pb');
   for (let at = 1; at < whole.length; at++) {
     for (const value of [whole.slice(0, at), whole.slice(0, at) + '\xff' + whole.slice(at + 1)]) {
-      const { texts } = textsToCompare(whole, value, false);
+      const { texts } = textsToCompare(anyKey, whole, value, false);
       assert.notEqual(texts[0], texts[1]);
     }
   }
@@ -63,10 +65,10 @@ test('a value that is cut or changed anywhere has forms, and is compared', () =>
 
 for (const [name, secret] of Object.entries(secrets)) {
   test(`a Secret is in no form, preview or difference until it is asked for: ${name}`, () => {
-    const forms = formsOf(secret).map(([form]) => form);
+    const forms = formsOf(anyKey, secret).map(([form]) => form);
     const others = ['', 'text', sample('Role-reader.pb'), ...Object.values(secrets)];
-    const differences = others.flatMap(other => [...textsToCompare(secret, other, false).texts, ...textsToCompare(other, secret, false).texts]);
-    for (const text of [previewOf(secret), ...[...forms, 'text', 'json', 'hex'].map(form => read(secret, form)), ...differences]) {
+    const differences = others.flatMap(other => [...textsToCompare(anyKey, secret, other, false).texts, ...textsToCompare(anyKey, other, secret, false).texts]);
+    for (const text of [previewOf(anyKey, secret), ...[...forms, 'text', 'json', 'hex'].map(form => read(secret, form)), ...differences]) {
       assert.doesNotMatch(text, traces);
     }
 
@@ -74,9 +76,24 @@ for (const [name, secret] of Object.entries(secrets)) {
   });
 }
 
+for (const [name, { key = anyKey, value: given }] of Object.entries(secretCases)) {
+  test(`the page hides what tenetctl diff hides: ${name}`, () => {
+    const value = typeof given === 'string' ? given : JSON.stringify(given);
+    const everything = showsSecret => [
+      previewOf(key, value),
+      ...formsOf(key, value).map(([form]) => textOf(piecesIn(key, value, form, showsSecret))),
+      ...textsToCompare(key, value, '', showsSecret).texts,
+    ].join('\n');
+    assert.equal(isSecret(key, value), value.includes('HIDDEN'));
+    assert.doesNotMatch(everything(false), /HIDDEN/);
+    assert.equal(everything(false).includes('SHOWN'), value.includes('SHOWN'));
+    assert.equal(everything(true).includes('HIDDEN'), value.includes('HIDDEN'));
+  });
+}
+
 test('a masked difference says which entry has changed', () => {
   const secret = text => object('v1', 'Secret', field(2, field(1, 'password') + field(2, text)) + field(2, field(1, 'user') + field(2, 'same')));
-  const { texts } = textsToCompare(secret('old'), secret('new'), false);
+  const { texts } = textsToCompare(anyKey, secret('old'), secret('new'), false);
   assert.match(texts[0], /password: "\*\*\* \(before\)"\n {2}user: "\*\*\*"/);
   assert.match(texts[1], /password: "\*\*\* \(after\)"\n {2}user: "\*\*\*"/);
 });
@@ -88,12 +105,12 @@ test('a decoded Secret has its texts in stringData, and other bytes in base64', 
 });
 
 test('an object that refers to a Secret is none', () => {
-  assert.equal(isSecret(sample('Backup-nightly.pb')), false);
-  assert.equal(previewOf(sample('Backup-nightly.pb')), 'Backup shop/nightly');
+  assert.equal(isSecret(anyKey, sample('Backup-nightly.pb')), false);
+  assert.equal(previewOf(anyKey, sample('Backup-nightly.pb')), 'Backup shop/nightly');
 });
 
 test('values that read the same are compared as they are stored', () => {
-  assert.deepEqual(textsToCompare('{"a":1}', '{ "a": 1 }', false), { form: 'text', texts: ['{"a":1}', '{ "a": 1 }'] });
+  assert.deepEqual(textsToCompare(anyKey, '{"a":1}', '{ "a": 1 }', false), { form: 'text', texts: ['{"a":1}', '{ "a": 1 }'] });
 });
 
 test('YAML has quotes only where a text would read as something else', () => {

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Tenet.Ctl.Undoing;
 using Tenet.Protocol.Values;
@@ -9,10 +10,13 @@ namespace Tenet.Ctl.Tests.Values;
 /// <summary>Bytes are written here as Latin-1 strings.</summary>
 public sealed class KubernetesValueTests
 {
-    private const string Password = "correct-horse-battery";
     private const string Cbor = "\u00d9\u00d9\u00f7\u00a2Dspec\u0082\u0019\u0001\0\u00a1AaAbHmetadata";
 
     private static readonly string Samples = Path.Combine(SourceTree.Root, "tests/Tenet.Console.Tests/Kubernetes");
+
+    public static TheoryData<string> SecretCaseNames => [.. SecretCases.Select(static one => one.Key)];
+
+    private static JsonObject SecretCases => JsonNode.Parse(Sample("secret-cases.json"))!.AsObject();
 
     [Theory]
     [InlineData("shop", true, "namespaces/shop pods/shop/a events/shop/a.1 services/specs/shop/a services/endpoints/shop/a example.com/backups/shop/a example.com/services/shop/a")]
@@ -86,21 +90,21 @@ public sealed class KubernetesValueTests
     }
 
     [Theory]
-    [InlineData($"kind: Secret\nstringData:\n  a: {Password}\n")]
-    [InlineData($$"""{"kind":"Secret","stringData":{"a":"{{Password}}""")]
-    [InlineData($$"""{"kind":"Secret","stringData":[{"name":"{{Password}}"}]}""")]
-    [InlineData($$"""{"kind":"Secret","stringData":{"a":"\ud800","b":"{{Password}}"} }""")]
-    [InlineData($$"""{"kind":"List","items":[{"kind":"Secret","stringData":{"a":"{{Password}}"} }]}""")]
-    public void A_Secret_is_hidden_in_any_form(string secret)
+    [MemberData(nameof(SecretCaseNames))]
+    public void A_difference_hides_what_the_console_hides(string name)
     {
-        foreach (string? other in new[] { null, Password })
-        {
-            string text = string.Concat(Lines(secret, other));
-            Assert.Contains("(hidden)", text, StringComparison.Ordinal);
-            Assert.DoesNotContain(Password, text, StringComparison.Ordinal);
-        }
+        const string Hidden = "HIDDEN", Shown = "SHOWN";
+        JsonNode given = SecretCases[name]!;
+        (string key, string value) = (given["key"]?.ToString() ?? "/any", given["value"]!.ToString());
+        bool isSecret = value.Contains(Hidden, StringComparison.Ordinal);
+        Assert.Equal(isSecret, KubernetesSecrets.IsSecret(Bytes(key), Bytes(value)));
+        Assert.False(Shows(Hidden));
+        Assert.Equal(isSecret, Shows("(hidden)"));
+        Assert.Equal(value.Contains(Shown, StringComparison.Ordinal), Shows(Shown));
+        Assert.Equal(isSecret, Shows(Hidden, showsSecrets: true));
+        Assert.False(isSecret && Shows(Hidden, other: Hidden));
 
-        Assert.Contains(Password, string.Concat(Lines(secret, null, showsSecrets: true)), StringComparison.Ordinal);
+        bool Shows(string word, string? other = null, bool showsSecrets = false) => string.Concat(Lines(value, other, showsSecrets, key)).Contains(word, StringComparison.Ordinal);
     }
 
     [Theory]
