@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Raft;
@@ -350,15 +351,15 @@ public class DamageTests
         type = 0;
         checksum = 0;
         data = [];
-        Records.ProtoFields fields = new(record);
+        ProtobufReader fields = new(record);
         while (fields.Next())
         {
-            if (fields is { Field: 1, HoldsBytes: false })
+            if (fields is { Field: 1, HoldsNumber: true })
                 type = (int)fields.Number;
-            else if (fields is { Field: 2, HoldsBytes: false })
+            else if (fields is { Field: 2, HoldsNumber: true })
                 checksum = (uint)fields.Number;
             else if (fields is { Field: 3, HoldsBytes: true })
-                data = record.Slice(fields.Start, fields.Length).ToArray();
+                data = record[fields.Range].ToArray();
         }
 
         return fields.Malformed is null && type is >= 1 and <= 5;

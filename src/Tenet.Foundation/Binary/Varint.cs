@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Tenet.Foundation.Binary;
 
@@ -23,6 +24,7 @@ public static class Varint
     }
 
     /// <summary>Reads a value at <paramref name="at"/>, which then points after it. Returns false if it is incomplete or longer than 10 bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out ulong value)
     {
         value = 0;

@@ -1,3 +1,5 @@
+using Tenet.Foundation.Binary;
+
 namespace Tenet.Protocol.Values;
 
 /// <summary>Recognizes what an API server has stored. This needs no names of fields, and takes any bytes.</summary>

@@ -94,9 +94,6 @@ public static partial class RaftCodec
                 case 4:
                     context = reader.Bytes() ?? context;
                     break;
-                default:
-                    reader.Skip();
-                    break;
             }
         }
 
@@ -152,9 +149,6 @@ public static partial class RaftCodec
                 case 3:
                     context = reader.Bytes() ?? context;
                     break;
-                default:
-                    reader.Skip();
-                    break;
             }
         }
 
@@ -191,9 +185,6 @@ public static partial class RaftCodec
                     break;
                 case 2:
                     node = reader.Number() ?? node;
-                    break;
-                default:
-                    reader.Skip();
                     break;
             }
         }

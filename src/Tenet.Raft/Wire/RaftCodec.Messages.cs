@@ -131,9 +131,6 @@ public static partial class RaftCodec
             case 11:
                 fields.RejectHint = reader.Number() ?? fields.RejectHint;
                 break;
-            default:
-                reader.Skip();
-                break;
         }
     }
 

@@ -60,9 +60,6 @@ public static partial class RaftCodec
                     data = value;
                     present |= EntryFields.Data;
                     break;
-                case > 4:
-                    reader.Skip();
-                    break;
             }
         }
 
@@ -102,9 +99,6 @@ public static partial class RaftCodec
                     break;
                 case 3:
                     commit = reader.Number() ?? commit;
-                    break;
-                default:
-                    reader.Skip();
                     break;
             }
         }

@@ -22,9 +22,6 @@ internal sealed class SnapshotParts
                     if (reader.Bytes() is { } metadata)
                         AddMetadata(metadata);
                     break;
-                default:
-                    reader.Skip();
-                    break;
             }
         }
     }
@@ -47,9 +44,6 @@ internal sealed class SnapshotParts
                     break;
                 case 3:
                     _term = reader.Number() ?? _term;
-                    break;
-                default:
-                    reader.Skip();
                     break;
             }
         }
@@ -86,9 +80,6 @@ internal sealed class ConfStateParts
                     break;
                 case 5:
                     _autoLeave = reader.Number() ?? _autoLeave;
-                    break;
-                default:
-                    reader.Skip();
                     break;
             }
         }

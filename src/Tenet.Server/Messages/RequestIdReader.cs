@@ -13,29 +13,17 @@ internal static class RequestIdReader
     public static ulong Read(ReadOnlySpan<byte> request)
     {
         ulong headerId = 0;
-        while (Varint.TryRead(ref request, out ulong tag))
+        ProtobufReader fields = new(request);
+        while (fields.Next())
         {
-            if ((tag & 7) == 0)
-            {
-                if (!Varint.TryRead(ref request, out ulong value))
-                    return 0;
-                if (tag == IdTag)
-                    return value;
-            }
-            else if ((tag & 7) == LengthDelimited)
-            {
-                if (!Varint.TryRead(ref request, out ulong length) || length > (ulong)request.Length)
-                    return 0;
-                if (tag == HeaderTag)
-                    headerId = Read(request[..(int)length]);
-                request = request[(int)length..];
-            }
-            else
-            {
+            if (fields.Tag == IdTag)
+                return fields.Number;
+            if (fields.Tag == HeaderTag)
+                headerId = Read(fields.Bytes);
+            else if (!fields.HoldsNumber && !fields.HoldsBytes)
                 return 0;
-            }
         }
 
-        return headerId;
+        return fields.IsAtEnd ? headerId : 0;
     }
 }

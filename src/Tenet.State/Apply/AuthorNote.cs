@@ -41,13 +41,10 @@ internal static class AuthorNote
     public static EntryAuthor? Read(ReadOnlySpan<byte> entry)
     {
         // An entry with a note has no other kind of field.
-        while (Varint.TryRead(ref entry, out ulong tag) && (tag & 7) == LengthDelimited)
+        for (ProtobufReader fields = new(entry); fields.Next() && fields.HoldsBytes;)
         {
-            if (!Varint.TryRead(ref entry, out ulong length) || length > (ulong)entry.Length)
-                return null;
-            if (tag == Tag)
-                return Decode(entry[..(int)length]);
-            entry = entry[(int)length..];
+            if (fields.Tag == Tag)
+                return Decode(fields.Bytes);
         }
 
         return null;

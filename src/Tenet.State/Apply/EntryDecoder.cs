@@ -23,10 +23,6 @@ public static class EntryDecoder
     private const int NestingMax = 1_600;
 
     private const int MethodField = 2;
-    private const int VarintType = 0;
-    private const int Fixed64Type = 1;
-    private const int LengthDelimitedType = 2;
-    private const int Fixed32Type = 5;
 
     private const string MembersPath = "/0/members/";
     private const string AttributesSuffix = "/attributes";
@@ -121,42 +117,13 @@ public static class EntryDecoder
     private static bool TryFindMethodField(ReadOnlySpan<byte> data, out ReadOnlySpan<byte> field)
     {
         field = default;
-        while (!data.IsEmpty)
+        for (ProtobufReader fields = new(data); fields.Next();)
         {
-            if (!Varint.TryRead(ref data, out ulong tag))
-                return false;
-
-            int length;
-            switch (tag & 7)
+            if (fields is { Field: MethodField, HoldsBytes: true })
             {
-                case VarintType:
-                    if (!Varint.TryRead(ref data, out _))
-                        return false;
-                    continue;
-                case Fixed64Type:
-                    length = sizeof(ulong);
-                    break;
-                case Fixed32Type:
-                    length = sizeof(uint);
-                    break;
-                case LengthDelimitedType:
-                    if (!Varint.TryRead(ref data, out ulong written) || written > (ulong)data.Length)
-                        return false;
-                    length = (int)written;
-                    break;
-                default:
-                    return false;
-            }
-
-            if (length > data.Length)
-                return false;
-            if (tag >> 3 == MethodField && (tag & 7) == LengthDelimitedType)
-            {
-                field = data[..length];
+                field = fields.Bytes;
                 return true;
             }
-
-            data = data[length..];
         }
 
         return false;

@@ -45,15 +45,15 @@ public static class PutEntry
     {
         PutRequest? put = null;
         RequestHeader? header = null;
-        for (int at = 0; at < data.Length;)
+        for (ProtobufReader fields = new(data.Span); !fields.IsAtEnd;)
         {
-            if (!TryReadPart(data, ref at, out ulong tag, out ReadOnlyMemory<byte> part))
+            if (!fields.Next())
                 return null;
-            if (tag == PutTag && put is null)
-                put = ReadPut(part);
-            else if (tag == HeaderTag && header is null)
-                header = ReadHeader(part.Span);
-            else if (tag != AuthorNote.Tag)
+            if (fields.Tag == PutTag && put is null)
+                put = ReadPut(data[fields.Range]);
+            else if (fields.Tag == HeaderTag && header is null)
+                header = ReadHeader(fields.Bytes);
+            else if (fields.Tag != AuthorNote.Tag)
                 return null;
             if (put is null)
                 return null;
@@ -65,45 +65,26 @@ public static class PutEntry
     private static PutRequest? ReadPut(ReadOnlyMemory<byte> data)
     {
         PutRequest put = new();
-        for (int at = 0; at < data.Length;)
+        ProtobufReader fields = new(data.Span);
+        while (fields.Next())
         {
-            if (data.Span[at] == LeaseTag)
-            {
-                at++;
-                if (!Varint.TryRead(data.Span, ref at, out ulong lease))
-                    return null;
-                put.Lease = (long)lease;
-                continue;
-            }
-
-            if (!TryReadPart(data, ref at, out ulong tag, out ReadOnlyMemory<byte> part))
-                return null;
-            if (tag == KeyTag)
-                put.Key = UnsafeByteOperations.UnsafeWrap(part);
-            else if (tag == ValueTag)
-                put.Value = UnsafeByteOperations.UnsafeWrap(part);
+            if (fields.Tag == KeyTag)
+                put.Key = UnsafeByteOperations.UnsafeWrap(data[fields.Range]);
+            else if (fields.Tag == ValueTag)
+                put.Value = UnsafeByteOperations.UnsafeWrap(data[fields.Range]);
+            else if (fields.Tag == LeaseTag)
+                put.Lease = (long)fields.Number;
             else
                 return null;
         }
 
-        return put;
+        return fields.IsAtEnd ? put : null;
     }
 
     private static RequestHeader? ReadHeader(ReadOnlySpan<byte> data)
     {
         int at = 1;
         return data.Length > 1 && data[0] == IdTag && Varint.TryRead(data, ref at, out ulong id) && at == data.Length ? new RequestHeader { ID = id } : null;
-    }
-
-    private static bool TryReadPart(ReadOnlyMemory<byte> data, ref int at, out ulong tag, out ReadOnlyMemory<byte> part)
-    {
-        part = default;
-        ReadOnlySpan<byte> bytes = data.Span;
-        if (!Varint.TryRead(bytes, ref at, out tag) || (tag & 7) != 2 || !Varint.TryRead(bytes, ref at, out ulong length) || length > (ulong)(bytes.Length - at))
-            return false;
-        part = data.Slice(at, (int)length);
-        at += (int)length;
-        return true;
     }
 
     private static long SizeOf(ulong tag, int length) => Varint.SizeOf(tag) + Varint.SizeOf((ulong)length) + (long)length;

@@ -54,84 +54,36 @@ internal static class KeyValueRecord
     public static bool TryRead(ReadOnlySpan<byte> record, out KeyValueFields fields)
     {
         fields = default;
-        int at = 0;
-        while (at < record.Length)
+        ProtobufReader reader = new(record);
+        while (reader.Next())
         {
-            if (!Varint.TryRead(record, ref at, out ulong tag))
-                return false;
-            switch (tag)
+            switch (reader.Tag)
             {
                 case KeyTag:
-                    if (!TryReadBytes(record, ref at, out fields.Key))
-                        return false;
-                    continue;
+                    fields.Key = reader.Bytes;
+                    break;
+                case CreateTag:
+                    fields.CreateRevision = (long)reader.Number;
+                    break;
+                case ModTag:
+                    fields.ModRevision = (long)reader.Number;
+                    break;
+                case VersionTag:
+                    fields.Version = (long)reader.Number;
+                    break;
                 case ValueTag:
-                    if (!TryReadBytes(record, ref at, out fields.Value))
-                        return false;
-                    continue;
+                    fields.Value = reader.Bytes;
+                    break;
+                case LeaseTag:
+                    fields.Lease = (long)reader.Number;
+                    break;
+                case < LeaseTag + 8:
+                    // A known field of another wire type.
+                    return false;
             }
-
-            if (!TryReadOther(record, tag, ref at, ref fields))
-                return false;
         }
 
-        return true;
-    }
-
-    private static bool TryReadOther(ReadOnlySpan<byte> record, ulong tag, scoped ref int at, scoped ref KeyValueFields fields)
-    {
-        ulong number = 0;
-        switch (tag & 7)
-        {
-            case 0:
-                if (!Varint.TryRead(record, ref at, out number))
-                    return false;
-                break;
-            case 1:
-                at += sizeof(ulong);
-                break;
-            case 2:
-                if (!TryReadBytes(record, ref at, out _))
-                    return false;
-                break;
-            case 5:
-                at += sizeof(uint);
-                break;
-            default:
-                return false;
-        }
-
-        switch (tag)
-        {
-            case CreateTag:
-                fields.CreateRevision = (long)number;
-                break;
-            case ModTag:
-                fields.ModRevision = (long)number;
-                break;
-            case VersionTag:
-                fields.Version = (long)number;
-                break;
-            case LeaseTag:
-                fields.Lease = (long)number;
-                break;
-            case < LeaseTag + 8:
-                // A known field of another wire type, or field 0.
-                return false;
-        }
-
-        // A field number has at most 29 bits.
-        return tag <= uint.MaxValue && at <= record.Length;
-    }
-
-    private static bool TryReadBytes(ReadOnlySpan<byte> record, scoped ref int at, out ReadOnlySpan<byte> bytes)
-    {
-        bytes = default;
-        if (!Varint.TryRead(record, ref at, out ulong length) || length > (ulong)(record.Length - at))
-            return false;
-        bytes = record.Slice(at, (int)length);
-        at += (int)length;
-        return true;
+        return reader.IsAtEnd;
     }
 
     private static int SizeOfBytes(int length) => length == 0 ? 0 : 1 + Varint.SizeOf((ulong)length) + length;

@@ -1,4 +1,4 @@
-using Tenet.Protocol.Values;
+using Tenet.Foundation.Binary;
 
 using static Google.Protobuf.WireFormat;
 
@@ -11,14 +11,10 @@ internal readonly record struct WireField(int Number, WireType Wire, long Intege
     public static ILookup<int, WireField>? TryParse(ReadOnlyMemory<byte> message)
     {
         List<WireField> fields = [];
-        for (ProtobufReader reader = new(message.Span); !reader.IsAtEnd;)
-        {
-            if (reader.ReadField() is not { } field)
-                return null;
-            fields.Add(new(field.Number, field.Wire, field.Integer, message[field.Bytes]));
-        }
-
-        return fields.ToLookup(static field => field.Number);
+        ProtobufReader reader = new(message.Span);
+        while (reader.Next())
+            fields.Add(new(reader.Field, GetTagWireType(reader.Tag), reader.HoldsNumber ? (long)reader.Number : 0, message[reader.Range]));
+        return reader.IsAtEnd ? fields.ToLookup(static field => field.Number) : null;
     }
 
     public static ILookup<int, WireField> Parse(ReadOnlyMemory<byte> message) => TryParse(message) ?? throw new InvalidDataException("The value is not valid protobuf.");
@@ -36,8 +32,8 @@ internal readonly record struct WireField(int Number, WireType Wire, long Intege
         if (Wire != WireType.LengthDelimited)
             return [this];
         List<WireField> numbers = [];
-        for (ProtobufReader reader = new(Bytes.Span); !reader.IsAtEnd;)
-            numbers.Add(new(Number, WireType.Varint, reader.ReadVarint() ?? throw new InvalidDataException("A list ends within a number."), default));
+        for (ReadOnlySpan<byte> rest = Bytes.Span; !rest.IsEmpty;)
+            numbers.Add(new(Number, WireType.Varint, Varint.TryRead(ref rest, out ulong number) ? (long)number : throw new InvalidDataException("A list ends within a number."), default));
         return numbers;
     }
 }

@@ -143,23 +143,23 @@ internal sealed class RecordReader(IReadOnlyList<Segment> segments)
         data = ..0;
         bool hasChecksum = false;
         bool hasData = false;
-        ProtoFields fields = new(bytes);
+        ProtobufReader fields = new(bytes);
         while (fields.Next())
         {
             switch (fields.Field)
             {
-                case 1 when !fields.HoldsBytes:
+                case 1 when fields.HoldsNumber:
                     typeNumber = fields.Number;
                     break;
-                case 2 when !fields.HoldsBytes && fields.Number <= uint.MaxValue:
+                case 2 when fields.HoldsNumber && fields.Number <= uint.MaxValue:
                     checksum = (uint)fields.Number;
                     hasChecksum = true;
                     break;
                 case 3 when fields.HoldsBytes:
-                    data = fields.Start..(fields.Start + fields.Length);
+                    data = fields.Range;
                     hasData = true;
                     break;
-                case <= 3:
+                case <= 3 when fields.HoldsNumber || fields.HoldsBytes:
                     return $"proto: wrong wireType for field {fields.Field}";
             }
         }

@@ -31,19 +31,19 @@ internal static class SnapshotRecord
         ulong index = 0;
         ulong term = 0;
         ConfState? members = null;
-        ProtoFields fields = new(record.Data.Span);
+        ProtobufReader fields = new(record.Data.Span);
         while (fields.Next())
         {
             switch (fields.Field)
             {
-                case 1 when !fields.HoldsBytes:
+                case 1 when fields.HoldsNumber:
                     index = fields.Number;
                     break;
-                case 2 when !fields.HoldsBytes:
+                case 2 when fields.HoldsNumber:
                     term = fields.Number;
                     break;
                 case 3 when fields.HoldsBytes:
-                    members = ReadMembers(record, fields.Start, fields.Length);
+                    members = ReadMembers(record, fields.Range);
                     break;
             }
         }
@@ -53,11 +53,11 @@ internal static class SnapshotRecord
         return new WalSnapshot(index, term, members);
     }
 
-    private static ConfState ReadMembers(in Record record, int start, int length)
+    private static ConfState ReadMembers(in Record record, Range range)
     {
         try
         {
-            return RaftCodec.ReadConfState(record.Data.Slice(start, length));
+            return RaftCodec.ReadConfState(record.Data[range]);
         }
         catch (RaftWireException malformed)
         {

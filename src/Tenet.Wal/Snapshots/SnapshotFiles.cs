@@ -7,7 +7,6 @@ using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
-using Tenet.Wal.Records;
 
 namespace Tenet.Wal;
 
@@ -210,13 +209,13 @@ public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log
     {
         ReadOnlyMemory<byte> data = default;
         uint checksum = 0;
-        ProtoFields fields = new(bytes.Span);
+        ProtobufReader fields = new(bytes.Span);
         while (fields.Next())
         {
-            if (fields is { Field: 1, HoldsBytes: false })
+            if (fields is { Field: 1, HoldsNumber: true })
                 checksum = (uint)fields.Number;
             else if (fields is { Field: 2, HoldsBytes: true })
-                data = bytes.Slice(fields.Start, fields.Length);
+                data = bytes[fields.Range];
         }
 
         if (fields.Malformed is not null)

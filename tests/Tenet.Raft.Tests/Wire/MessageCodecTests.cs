@@ -130,7 +130,6 @@ public sealed class MessageCodecTests
         {
             if (reader.Field == Pb.Message.ResponsesFieldNumber)
                 return true;
-            reader.Skip();
         }
 
         return false;
