@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using Tenet.Protocol.Accounting;
 using Tenet.State.Backends;
@@ -10,11 +11,11 @@ namespace Tenet.State.Watch;
 /// A large watch response, as one message or as its fragments. Events and previous values come from memory or from a pinned view. The bytes are those
 /// of <see cref="WatchReplyCodec"/>.
 /// </summary>
-/// <param name="store">The store.</param>
+/// <param name="store">The store; it may be null if there is no view.</param>
 /// <param name="reply">The response.</param>
 /// <param name="view">The view for stored events and previous values; null if all are in memory.</param>
 /// <param name="fragmentBytes">The size from which the response is split, if its watcher allows that.</param>
-internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedView? view, long fragmentBytes) : PiecewiseMessage
+internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedView? view, long fragmentBytes) : PiecewiseMessage
 {
     private Position _start = new(0, reply.Stored?.First ?? default);
     private Position _at;
@@ -37,9 +38,9 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
 
     private WatchReply Prefix => reply with { Events = default, Fragment = _isFragment };
 
-    public override IEnumerable<ReadStep> Measure(CallAccount account)
+    public override IEnumerable<ReadStep> Measure(CallAccount? account)
     {
-        RecordSink sink = new() { StepBytesMax = store.Limits.StepBytes };
+        RecordSink sink = new() { StepBytesMax = store?.Limits.StepBytes ?? RecordSink.StepBytes };
         (_at, _isAtEnd, _isFragment, EventCount) = (_start, false, false, 0);
         long bytesMax = reply.MayBeFragmented ? fragmentBytes : long.MaxValue;
         while (!_isAtEnd && !_isFragment && sink.Length <= LengthMax)
@@ -64,12 +65,31 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
         return _isFragment;
     }
 
+    /// <summary>Takes all steps at once, and keeps the messages in memory whatever their size.</summary>
+    public Queue<WatchReply> ReadAll()
+    {
+        Queue<WatchReply> messages = new();
+        do
+        {
+            ArrayBufferWriter<byte> bytes = new();
+            foreach (ReadStep _ in Measure(null).Concat(Write(new RecordSink { Output = bytes })))
+            {
+                // The steps fill the buffer.
+            }
+
+            if (EventCount > 0)
+                messages.Enqueue(WatchReply.Decode(bytes.WrittenMemory));
+        }
+        while (MoveNext());
+        return messages;
+    }
+
     public override void Dispose() => view?.Dispose();
 
     private ReadStep Step(RecordSink sink, int countMax, long bytesMax)
     {
         ReadOnlySpan<WatchEvent> events = NextEvents(sink.StepBytesMax, out Revision next, out bool hasMore);
-        using BackendRead? read = reply.WithPrevious && view is not null ? store.OpenRead(view) : null;
+        using BackendRead? read = reply.WithPrevious && view is not null ? store!.OpenRead(view) : null;
         long start = sink.Length;
         // As in etcd, a fragment ends before the event with which it would reach the limit.
         long prefix = WatchReplyCodec.Instance.SizeOf(reply with { Events = default, Fragment = true });
@@ -88,7 +108,7 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
 
         // Each event passes here twice: it is measured without an output, and then written.
         if (reply.WithPrevious && sink.Output is not null)
-            store.Metrics?.AddWatchReads(WatchEvent.CountWithPast(events[..taken]));
+            store?.Metrics?.AddWatchReads(WatchEvent.CountWithPast(events[..taken]));
         _at = new Position(_at.Index + taken, taken < events.Length ? events[taken].Change.Revision : next);
         _sliceRecords = taken < events.Length ? Math.Max(1, taken) : Math.Min(MvccStore.SliceKeys, _sliceRecords + 1 + _sliceRecords / 8);
         _isAtEnd = taken == events.Length && !hasMore;
@@ -101,7 +121,7 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
         if (reply.Stored is { } stored)
         {
             List<WatchEvent> events = [];
-            hasMore = stored.ReadSlice(store, ref next, _sliceRecords, bytes, events);
+            hasMore = stored.ReadSlice(store!, ref next, _sliceRecords, bytes, events);
             return CollectionsMarshal.AsSpan(events);
         }
 
@@ -119,7 +139,7 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
             return change.PreviousKeyValue;
         if (change.Change.IsCreate || change.Revision <= view!.Revision)
             return default;
-        return store.TryFind(view, change.Change.Key.Span, new Revision(change.Revision, 0), out KeyVersion version) ? store.LoadNextRecord(read, version.Modified) : default;
+        return store!.TryFind(view, change.Change.Key.Span, new Revision(change.Revision, 0), out KeyVersion version) ? store.LoadNextRecord(read, version.Modified) : default;
     }
 
     /// <summary>The next event: its index among events in memory, and its position in the history.</summary>

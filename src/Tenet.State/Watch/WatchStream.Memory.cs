@@ -30,14 +30,14 @@ public sealed partial class WatchStream : IWatchUsage
 
     /// <summary>Prepares a response from <see cref="TryDequeue"/> to be sent piece by piece.</summary>
     /// <returns>Null if the response is small and can be sent as it is.</returns>
-    internal EventMessages? Open(in WatchReply reply)
+    internal EventMessages? Open(in WatchReply reply, bool evenIfSmall = false)
     {
         PinnedView? view = reply.Stored?.View;
         long bytes = reply.EventBytes;
         if (view is null && reply.WithPrevious && !TryLoadPrevious(reply, ref bytes))
             view = Pin(reply.FirstRevision);
-        if (view is not null || bytes > Limits.SmallBytes)
-            return new EventMessages(_hub.History.Store!, reply, view, _hub.Options.FragmentBytes);
+        if (view is not null || bytes > Limits.SmallBytes || evenIfSmall)
+            return new EventMessages(_hub.History.Store, reply, view, _hub.Options.FragmentBytes);
         if (reply.WithPrevious)
             _hub.History.Store?.Metrics?.AddWatchReads(WatchEvent.CountWithPast(reply.Events));
         return null;
@@ -58,40 +58,17 @@ public sealed partial class WatchStream : IWatchUsage
         return oldest;
     }
 
-    /// <summary>Puts the events and previous values of a response into memory, whatever their size.</summary>
-    /// <exception cref="ViewRevokedException">A compaction has taken the events.</exception>
-    private WatchReply Load(WatchReply reply)
-    {
-        if (reply.Stored is { } stored)
-        {
-            using PinnedView view = stored.View;
-            List<WatchEvent> events = [];
-            for (Revision from = stored.First; stored.ReadSlice(_hub.History.Store!, ref from, MvccStore.SliceKeys, RecordSink.StepBytes, events);)
-            {
-                // The slices fill the list.
-            }
-
-            reply = reply with { Events = events.ToArray(), Stored = null };
-        }
-
-        if (reply.WithPrevious)
-        {
-            foreach (WatchEvent change in reply.Events.AsSpan())
-                change.TryLoadPrevious(_hub.History, long.MaxValue);
-        }
-
-        return reply;
-    }
-
     private static long MemoryOf(in WatchReply reply) => reply.Stored is null ? reply.EventBytes + (long)reply.EventCount * EventOverheadBytes : 0;
 
     private bool TryLoadPrevious(in WatchReply reply, ref long bytes)
     {
-        if (reply.EventCount > PreviousCountMax)
+        // Without a store they cannot be read later, so no limit holds.
+        (int countMax, long bytesMax) = _hub.History.Store is null ? (int.MaxValue, long.MaxValue) : (PreviousCountMax, Limits.PreviousBytesMax);
+        if (reply.EventCount > countMax)
             return false;
         foreach (WatchEvent change in reply.Events.AsSpan())
         {
-            if (!change.TryLoadPrevious(_hub.History, Limits.PreviousBytesMax - (bytes - reply.EventBytes)))
+            if (!change.TryLoadPrevious(_hub.History, bytesMax - (bytes - reply.EventBytes)))
                 return false;
             bytes += change.PreviousKeyValue.Length;
         }

@@ -12,8 +12,8 @@ namespace Tenet.State.Watch;
 /// <remarks>
 /// <para>
 /// One reader handles requests: it calls <see cref="Handle"/> for each, and <see cref="WaitForRequestSpaceAsync"/> before the next, which slows down a
-/// client that sends without reading. One writer sends responses: it calls <see cref="TryTake"/> until the queue is empty, then
-/// <see cref="WaitAsync"/>. The two may be on different threads.
+/// client that sends without reading. One writer sends responses: it calls <see cref="TryDequeue"/> and <see cref="Open"/> until the queue is
+/// empty, then <see cref="WaitAsync"/>. The two may be on different threads.
 /// </para>
 /// <para>
 /// All responses pass through one queue in the order of their creation: a watcher's "created" before its events, a progress notification after all
@@ -43,8 +43,8 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
     private long _bytesQueued;
     private int _eventRepliesMax;
 
-    // The rest of a response that is sent in fragments. Used only by the writer.
-    private WatchReply? _rest;
+    // The fragments that TryTake has yet to return. Used only by the writer.
+    private Queue<WatchReply>? _rest;
 
     internal WatchStream(WatchHub hub, TimeSpan progressInterval, TimeSpan now)
     {
@@ -139,21 +139,19 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
     /// </summary>
     public bool TryTake(out WatchReply reply)
     {
-        if (_rest is { } rest)
+        while (_rest is not { Count: > 0 })
         {
-            reply = rest;
-            _rest = null;
-        }
-        else if (TryDequeue(out reply, out _))
-        {
-            reply = Load(reply);
-        }
-        else
-        {
-            return false;
+            if (!TryDequeue(out reply, out _))
+                return false;
+
+            // A member's fragments are larger than any small response. This caller may have chosen smaller ones.
+            using EventMessages? messages = Open(reply, evenIfSmall: reply is { MayBeFragmented: true, EventCount: > 1 });
+            if (messages is null)
+                return true;
+            _rest = messages.ReadAll();
         }
 
-        (reply, _rest) = Split(reply);
+        reply = _rest.Dequeue();
         return true;
     }
 
@@ -168,7 +166,7 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
             Invariant.That(!_waiting, $"a watch stream has one writer");
             if (_closed)
                 return new ValueTask<bool>(false);
-            if (_queue.Count > 0 || _rest is not null)
+            if (_queue.Count > 0 || _rest is { Count: > 0 })
                 return new ValueTask<bool>(true);
             _arrival.Reset();
             _waiting = true;
@@ -334,26 +332,6 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
             _hub.SpaceArrived();
         reply = _hub.Stamp(reply);
         return true;
-    }
-
-    /// <summary>Splits off as many events as fit into a fragment, at least one, if the watcher allows fragments.</summary>
-    private (WatchReply Piece, WatchReply? Left) Split(in WatchReply reply)
-    {
-        if (!reply.MayBeFragmented || reply.EventCount < 2 || WatchReplyCodec.Instance.SizeOf(reply) < _hub.Options.FragmentBytes)
-            return (reply, null);
-        long size = WatchReplyCodec.Instance.SizeOf(reply with { Events = default, Fragment = true });
-        int count = 0;
-        foreach (WatchEvent change in reply.Events.AsSpan())
-        {
-            size += change.SizeOf(reply.WithPrevious);
-            if (count > 0 && size >= _hub.Options.FragmentBytes)
-                break;
-            count++;
-        }
-
-        return count == reply.EventCount
-            ? (reply, null)
-            : (reply with { Events = reply.Events[..count], Fragment = true }, reply with { Events = reply.Events[count..] });
     }
 
     private bool RefuseNeedsLock()
