@@ -65,7 +65,7 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
             _table.Add(name, $"{what}: CPU time of each on the leader", "µs", (server.ProcessorTime - before).TotalMicroseconds / taken.Length, 0, moreIsBetter: false);
             await end(server);
             foreach (BenchServer member in cluster.Members)
-                member.Kill();
+                member.Process.Kill();
             await puts.StopAsync();
         }
 

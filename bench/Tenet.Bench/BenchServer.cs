@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Bench.Http2;
@@ -19,29 +17,27 @@ internal sealed class BenchServer : IDisposable
     public const string LargeQuota = "--quota-backend-bytes=68719476736";
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
-    private readonly ServerProgram _program;
-    private readonly Process _process;
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(2);
+    private readonly string[] _arguments;
 
-    private BenchServer(ServerProgram program, Process process, int port)
+    /// <summary>Starts a server that logs only errors, to the terminal. Does not wait until it serves.</summary>
+    public BenchServer(ServerProgram program, MemberArguments member, params string[] flags)
     {
-        _program = program;
-        _process = process;
-        Port = port;
+        Port = member.ClientPort;
+        _arguments = member.Build(["--log-level", "error", .. flags]);
+        Process = RunningProgram.StartAttached(program.Server.Binary, _arguments);
     }
+
+    public RunningProgram Process { get; private set; }
 
     /// <summary>Where it serves clients.</summary>
     public int Port { get; }
 
-    public int ProcessId => _process.Id;
-
     /// <summary>The bytes that it has fetched from a disk, through mapped files too.</summary>
-    public long ReadBytes => ProcFile.Field($"/proc/{_process.Id}/io", "read_bytes:");
+    public long ReadBytes => ProcFile.Field($"/proc/{Process.Id}/io", "read_bytes:");
 
     /// <summary>The bytes of page cache that it has made dirty, or written past it.</summary>
-    public long WrittenBytes => ProcFile.Field($"/proc/{_process.Id}/io", "write_bytes:");
-
-    public bool HasExited => _process.HasExited;
+    public long WrittenBytes => ProcFile.Field($"/proc/{Process.Id}/io", "write_bytes:");
 
     /// <summary>Resident memory in MiB, as the system counts it: file pages that are mapped included.</summary>
     public double ResidentMebibytes => Kibibytes("VmRSS:") / 1024.0;
@@ -50,12 +46,12 @@ internal sealed class BenchServer : IDisposable
     public double AnonymousMebibytes => Kibibytes("RssAnon:") / 1024.0;
 
     /// <summary>How long it has kept a processor busy, in user and in system mode.</summary>
-    public TimeSpan ProcessorTime => ProcessorClock.Read(_process.Id);
+    public TimeSpan ProcessorTime => ProcessorClock.Read(Process.Id);
 
     /// <summary>Starts a server that is a cluster of its own and waits until a linearizable read is answered; also tells how long that took.</summary>
     public static async Task<(BenchServer Server, TimeSpan Took)> StartAsync(ServerProgram program, string directory)
     {
-        BenchServer server = Start(program, directory, FreePort(), ["--listen-peer-urls", Url(FreePort())]);
+        BenchServer server = new(program, MemberArguments.OnFreePorts(directory));
         return (server, await server.WaitHealthyAsync());
     }
 
@@ -68,62 +64,26 @@ internal sealed class BenchServer : IDisposable
         Directory.Delete(directory, recursive: true);
     }
 
-    /// <summary>Starts a server with these flags besides its directory, its clients' URL and the log level.</summary>
-    public static BenchServer Start(ServerProgram program, string directory, int port, IReadOnlyList<string> flags)
-    {
-        Process process = program.Server.Start(
-            ["--data-dir", directory, "--listen-client-urls", Url(port), "--advertise-client-urls", Url(port), "--log-level", "error", .. flags]);
-        return new BenchServer(program, process, port);
-    }
-
-    public static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
-
     public static string Url(int port) => $"http://127.0.0.1:{port}";
 
     /// <summary>Waits until it answers a linearizable read; tells how long it took from the process's start.</summary>
-    public async Task<TimeSpan> WaitHealthyAsync()
-    {
-        while (!await AnswersAsync())
-        {
-            if (_process.HasExited || Stopwatch.GetElapsedTime(_startedAt) > StartLimit)
-                throw new InvalidOperationException($"{_program.Name} did not start");
-            await Task.Delay(2);
-        }
+    public Task<TimeSpan> WaitHealthyAsync() => Process.AnswersAsync(AnswersAsync, ProbeInterval, StartLimit);
 
-        return Stopwatch.GetElapsedTime(_startedAt);
-    }
-
-    /// <summary>SIGTERM, then the end.</summary>
+    /// <summary>SIGTERM, then the end, however long a large database takes.</summary>
     public async Task StopAsync()
     {
-        await SignalAsync("TERM");
-        await _process.WaitForExitAsync();
+        await Tool.SignalAsync(Process.Id, "TERM");
+        await Process.Exit;
     }
 
-    /// <summary>SIGKILL; returns at once.</summary>
-    public void Kill() => _process.Kill();
-
-    /// <summary>SIGSTOP: the process does nothing any more, its connections stay.</summary>
-    public Task PauseAsync() => SignalAsync("STOP");
-
-    public void Dispose()
+    /// <summary>Kills it, if it runs, and starts it on the directory that it left. Does not wait until it serves.</summary>
+    public void Restart()
     {
-        if (!_process.HasExited)
-            _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
+        Process.Dispose();
+        Process = RunningProgram.StartAttached(Process.Binary, _arguments);
     }
 
-    private async Task SignalAsync(string name)
-    {
-        using Process kill = Process.Start("sh", ["-c", $"kill -{name} {_process.Id}"]);
-        await kill.WaitForExitAsync();
-    }
+    public void Dispose() => Process.Dispose();
 
     private async Task<bool> AnswersAsync()
     {
@@ -140,5 +100,5 @@ internal sealed class BenchServer : IDisposable
         }
     }
 
-    private long Kibibytes(string name) => ProcFile.Field($"/proc/{_process.Id}/status", name);
+    private long Kibibytes(string name) => ProcFile.Field($"/proc/{Process.Id}/status", name);
 }

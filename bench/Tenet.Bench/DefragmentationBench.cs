@@ -21,8 +21,7 @@ internal sealed class DefragmentationBench(BenchOptions options, ServerProgram p
     public async Task RunAsync()
     {
         string data = DataDirectory.Fresh(options.Directory, "defragmentation");
-        BenchServer server = BenchServer.Start(
-            program, data, BenchServer.FreePort(), ["--listen-peer-urls", BenchServer.Url(BenchServer.FreePort()), "--quota-backend-bytes", "17179869184"]);
+        BenchServer server = new(program, MemberArguments.OnFreePorts(data), "--quota-backend-bytes", "17179869184");
         using (server)
         {
             await server.WaitHealthyAsync();

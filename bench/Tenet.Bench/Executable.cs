@@ -33,19 +33,12 @@ internal sealed class Executable(string path)
         }
     }
 
-    public Process Start(IEnumerable<string> arguments, bool silent = false)
-    {
-        ProcessStartInfo start = path.EndsWith(".dll", StringComparison.Ordinal) ? new("dotnet", [path, .. arguments]) : new(path, arguments);
-        start.RedirectStandardOutput = silent;
-        foreach ((string name, string value) in Variables)
-            start.Environment[name] = value;
-        return Process.Start(start)!;
-    }
+    public ServerBinary Binary => (path.EndsWith(".dll", StringComparison.Ordinal) ? ServerBinary.Dotnet(path, path) : ServerBinary.Native(path, path)) with { Variables = Variables };
 
     /// <summary>Runs it to its end, and returns what it printed.</summary>
     public string Output(params string[] arguments)
     {
-        using Process process = Start(arguments, silent: true);
+        using Process process = Tool.StartAttached(Binary, arguments, readsOutput: true);
         string output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode == 0 ? output : throw new InvalidOperationException($"{path} {arguments[0]} ended with {process.ExitCode}");
@@ -61,7 +54,7 @@ internal sealed class Executable(string path)
         double largest = 0;
         for (int i = 0; i < times; i++)
         {
-            using Process process = Start(arguments, silent: true);
+            using Process process = Tool.StartAttached(Binary, arguments, readsOutput: true);
             Task reading = process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
             // Polled while the process runs: its peak memory cannot be read after it has exited.
             while (PeakKibibytes(process.Id) is { } kibibytes)

@@ -19,9 +19,9 @@ internal sealed class HistoryBench(BenchOptions options, ServerProgram tenet)
     {
         string data = DataDirectory.Fresh(options.Directory, "history");
         int limit = options.Overload.LimitMebibytes;
-        string[] flags = ["--listen-peer-urls", BenchServer.Url(BenchServer.FreePort()), .. limit > 0 ? [$"--memory-limit={limit}MiB"] : Array.Empty<string>()];
+        string[] flags = limit > 0 ? [$"--memory-limit={limit}MiB"] : [];
         LoadResult puts;
-        using (BenchServer server = BenchServer.Start(tenet, data, BenchServer.FreePort(), flags))
+        using (BenchServer server = new(tenet, MemberArguments.OnFreePorts(data), flags))
         {
             await server.WaitHealthyAsync();
             tenet.Client.Output("put", RareKey, "value", "--endpoints", BenchServer.Url(server.Port));

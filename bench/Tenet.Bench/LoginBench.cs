@@ -26,7 +26,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
     public async Task RunAsync()
     {
         string data = DataDirectory.Fresh(options.Directory, "logins");
-        BenchServer server = BenchServer.Start(program, data, BenchServer.FreePort(), ["--listen-peer-urls", BenchServer.Url(BenchServer.FreePort())]);
+        BenchServer server = new(program, MemberArguments.OnFreePorts(data));
         using (server)
         {
             await server.WaitHealthyAsync();
@@ -65,7 +65,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
                 flood.Dispose();
 
             // The server may need another hour for the queued wrong logins. Killing it ends all calls.
-            server.Kill();
+            server.Process.Kill();
             List<TimeSpan?> right = await logins;
             string what = $"{PutsPerSecond:#,0} puts/s";
             Note($"{what}: p99 without logins", At(quiet, 0.99));

@@ -12,12 +12,9 @@ if (BenchOptions.Parse(args) is not { Help: false } options)
     return args.Contains("--help") ? 0 : 2;
 }
 
-string etcdHome = Environment.GetEnvironmentVariable("TENET_ETCD_DIR") is { Length: > 0 } given
-    ? given
-    : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "tenet-etcd");
-Executable etcdServer = new(Path.Combine(etcdHome, "sid", "etcd"));
+Executable etcdServer = new(EtcdPrograms.New("etcd"));
 string etcdName = etcdServer.Exists ? $"etcd {etcdServer.VersionField("etcd Version")}" : "etcd";
-ServerProgram etcd = new(etcdName, etcdServer, new(Path.Combine(etcdHome, "sid", "etcdctl")), new(Path.Combine(etcdHome, "sid", "etcdutl")));
+ServerProgram etcd = new(etcdName, etcdServer, new(EtcdPrograms.New("etcdctl")), new(EtcdPrograms.New("etcdutl")));
 ServerProgram tenet = new(ServerProgram.TenetName, new(options.Tenet), new(options.TenetCtl), new(options.TenetUtl));
 ServerProgram[] wanted = [.. ((ServerProgram[])[etcd, tenet]).Where(program => options.WantsServer(program.Name))];
 ServerProgram[] needed = options.Groups switch

@@ -20,7 +20,7 @@ internal sealed class RestartBench(BenchOptions options, ServerProgram program, 
             Note($"{what}, time to store them", "s", Stopwatch.GetElapsedTime(began).TotalSeconds, 0);
             await Task.Delay(_scale.Rest);
             NoteMemory($"{what}, memory after that", server, 0);
-            server.Kill();
+            server.Process.Kill();
         }
 
         (server, TimeSpan took) = await BenchServer.StartAsync(program, data);

@@ -32,13 +32,8 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
     private async Task RunAsync(int megabytes)
     {
         string root = DataDirectory.Fresh(options.Directory, "size");
-        string data = Path.Combine(root, "first");
-        string peerUrl = BenchServer.Url(BenchServer.FreePort());
-        string[] flags =
-        [
-            "--name", "first", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"first={peerUrl}", BenchServer.LargeQuota,
-        ];
-        using (BenchServer server = BenchServer.Start(program, data, BenchServer.FreePort(), flags))
+        MemberArguments first = MemberArguments.OnFreePorts(Path.Combine(root, "first"), "first").Alone();
+        using (BenchServer server = new(program, first, BenchServer.LargeQuota))
         {
             await server.WaitHealthyAsync();
             long began = Stopwatch.GetTimestamp();
@@ -53,14 +48,14 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
             NoteWait("alone", await puts.DuringAsync(() => Task.Delay(options.Scale.Measured)));
             NoteMemory("memory", server);
             if (options.WantsScenario("join"))
-                await JoinAsync(calls, puts, $"first={peerUrl}", Path.Combine(root, "second"));
+                await JoinAsync(calls, puts, first, Path.Combine(root, "second"));
             if (options.WantsScenario("defrag"))
                 NoteWait("during a defragmentation", await puts.DuringAsync(() => MeasureAsync("defragmentation", () => DefragmentAsync(calls))));
             await puts.StopAsync();
-            server.Kill();
+            server.Process.Kill();
         }
 
-        using (BenchServer server = BenchServer.Start(program, data, BenchServer.FreePort(), flags))
+        using (BenchServer server = new(program, first, BenchServer.LargeQuota))
         {
             Note("killed, start to the first answer", "s", (await server.WaitHealthyAsync()).TotalSeconds);
             await Task.Delay(options.Scale.Rest);
@@ -71,16 +66,14 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
     }
 
     /// <summary>Adds a learner, which gets the whole database, and removes it again. Its files stay: deleting them would slow the disk for what is measured next.</summary>
-    private async Task JoinAsync(MemberCalls calls, PacedPuts puts, string cluster, string data)
+    private async Task JoinAsync(MemberCalls calls, PacedPuts puts, MemberArguments first, string data)
     {
-        string peerUrl = BenchServer.Url(BenchServer.FreePort());
-        MemberAddRequest request = new() { IsLearner = true, PeerURLs = { peerUrl } };
+        MemberArguments joining = MemberArguments.OnFreePorts(data, "second") with { ClusterState = "existing" };
+        MemberAddRequest request = new() { IsLearner = true, PeerURLs = { joining.PeerUrl } };
         ulong wanted = (await calls.StatusAsync(MaxWait))?.RaftIndex ?? 0;
         MemberAddResponse added = await calls.CallAsync("/etcdserverpb.Cluster/MemberAdd", request, MemberAddResponse.Parser, MaxWait)
             ?? throw new InvalidOperationException($"{program.Name} did not add a member");
-        using (BenchServer second = BenchServer.Start(program, data, BenchServer.FreePort(),
-            ["--name", "second", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"{cluster},second={peerUrl}", "--initial-cluster-state=existing",
-                BenchServer.LargeQuota]))
+        using (BenchServer second = new(program, joining.Among(first, joining), BenchServer.LargeQuota))
         {
             using MemberCalls learner = new(second.Port);
             TimeSpan[] taken = await puts.DuringAsync(() => MeasureAsync("time until a new member has it", async () =>

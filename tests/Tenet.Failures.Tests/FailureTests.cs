@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
-using Tenet.Interop.Tests.Processes;
 
 // The scenarios mostly wait for leases, so all run at once.
 [assembly: CollectionBehavior(MaxParallelThreads = -1)]

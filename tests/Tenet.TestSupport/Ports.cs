@@ -15,6 +15,8 @@ internal static class Ports
     private static readonly Dictionary<int, TcpListener> s_blocks = [];
     private static int s_next = Environment.ProcessId % Count;
 
+    public static string NextUrl(string scheme = "http") => $"{scheme}://127.0.0.1:{Next()}";
+
     public static int Next()
     {
         lock (s_blocks)

@@ -1,15 +1,14 @@
-using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Tenet.TestSupport.Processes;
 
 namespace Tenet.TestSupport;
 
 /// <summary>A single etcd 3.5.30 on the loopback address, spoken to through its JSON gateway and by etcdctl.</summary>
 internal sealed class RealEtcd : IDisposable
 {
-    private readonly Process _process;
+    private readonly RunningProgram _program;
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
-    private readonly string _log;
 
     /// <summary>Starts a member of the name n1 and waits until it serves.</summary>
     /// <param name="dataDirectory">Its data directory; its log lies beside it.</param>
@@ -29,17 +28,12 @@ internal sealed class RealEtcd : IDisposable
     public RealEtcd(string program, string dataDirectory, int clientPort, params string[] flags)
     {
         ClientUrl = $"http://127.0.0.1:{clientPort}";
-        _log = dataDirectory + ".log";
-        _process = Start(
-            program,
-            [
-                "--name", "n1", "--data-dir", dataDirectory, "--listen-client-urls", ClientUrl, "--advertise-client-urls", ClientUrl,
-                "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl, "--initial-cluster", $"n1={PeerUrl}",
-                "--log-outputs", _log, .. flags,
-            ]);
+        string log = dataDirectory + ".log";
+        MemberArguments member = new(dataDirectory, ClientUrl, PeerUrl) { Name = "n1" };
+        _program = RunningProgram.StartAttached(ServerBinary.Native(program, EtcdPrograms.New(program)), member.Alone().Build(["--log-outputs", log, .. flags]), log);
         try
         {
-            WaitUntilItServes();
+            Task.Run(() => _program.HealthyAsync(_http, ClientUrl, RunningProgram.Limit)).GetAwaiter().GetResult();
         }
         catch
         {
@@ -50,10 +44,10 @@ internal sealed class RealEtcd : IDisposable
 
     public string ClientUrl { get; }
 
-    public string PeerUrl { get; } = $"http://127.0.0.1:{Ports.Next()}";
+    public string PeerUrl { get; } = Ports.NextUrl();
 
     /// <summary>What it has logged so far.</summary>
-    public string Log => File.Exists(_log) ? File.ReadAllText(_log) : "";
+    public string Log => _program.Log;
 
     /// <summary>The database of a data directory.</summary>
     public static string DatabaseIn(string dataDirectory) => Path.Combine(dataDirectory, "member", "snap", "db");
@@ -62,14 +56,9 @@ internal sealed class RealEtcd : IDisposable
     /// <returns>Its output.</returns>
     public static string Run(string program, string[] arguments, string input = "")
     {
-        using Process process = Start(program, arguments, redirect: true);
-        Task<string> output = process.StandardOutput.ReadToEndAsync();
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        process.StandardInput.Write(input);
-        process.StandardInput.Close();
-        process.WaitForExit();
-        Assert.True(process.ExitCode == 0, $"{program} {string.Join(' ', arguments)}: {output.Result}{errors.Result}");
-        return output.Result;
+        ToolResult run = Task.Run(() => Tool.RunAsync(EtcdPrograms.New(program), arguments, input)).GetAwaiter().GetResult();
+        Assert.True(run.ExitCode == 0, $"{program} {string.Join(' ', arguments)}: {run.Output}{run.Errors}");
+        return run.Output;
     }
 
     /// <summary>Runs etcdctl against this member.</summary>
@@ -95,55 +84,14 @@ internal sealed class RealEtcd : IDisposable
     }
 
     /// <summary>Ends it as an operator would: it commits what it has.</summary>
-    public void Stop()
-    {
-        // The shell's own kill: a minimal system has no program of that name.
-        using Process stop = Process.Start("sh", ["-c", $"kill -TERM {_process.Id}"]);
-        stop.WaitForExit();
-        Assert.True(_process.WaitForExit(30_000), Log);
-    }
+    public void Stop() => Task.Run(_program.StopAsync).GetAwaiter().GetResult();
 
     /// <summary>Ends it as a crash would.</summary>
-    public void Kill()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-    }
+    public void Kill() => _program.Dispose();
 
     public void Dispose()
     {
-        if (!_process.HasExited)
-            Kill();
-        _process.Dispose();
+        _program.Dispose();
         _http.Dispose();
-    }
-
-    private static Process Start(string program, string[] arguments, bool redirect = false) => Process.Start(new ProcessStartInfo(EtcdPrograms.New(program), arguments)
-    {
-        RedirectStandardInput = redirect,
-        RedirectStandardOutput = redirect,
-        RedirectStandardError = redirect,
-    })!;
-
-    private void WaitUntilItServes()
-    {
-        for (Stopwatch watch = Stopwatch.StartNew(); watch.Elapsed < TimeSpan.FromSeconds(30);)
-        {
-            Assert.False(_process.HasExited, Log);
-            try
-            {
-                using HttpResponseMessage health = _http.GetAsync(new Uri(ClientUrl + "/health")).GetAwaiter().GetResult();
-                if (health.IsSuccessStatusCode)
-                    return;
-            }
-            catch (HttpRequestException)
-            {
-                // It does not listen yet.
-            }
-
-            Thread.Sleep(20);
-        }
-
-        Assert.Fail(Log);
     }
 }

@@ -105,7 +105,7 @@ internal sealed class ColdBench(BenchOptions options, ServerProgram tenet, Serve
             await BuildAsync(server.Port);
         Task load = _objects.UpdateAsync(server.Port, int.MaxValue);
         await await Task.WhenAny(load, Task.Delay(LoadBeforeKill));
-        server.Kill();
+        server.Process.Kill();
         try
         {
             await load;
@@ -176,8 +176,7 @@ internal sealed class ColdBench(BenchOptions options, ServerProgram tenet, Serve
         await compaction;
     }
 
-    private BenchServer Start(ServerProgram program) =>
-        BenchServer.Start(program, Data, BenchServer.FreePort(), ["--listen-peer-urls", BenchServer.Url(BenchServer.FreePort()), BenchServer.LargeQuota]);
+    private BenchServer Start(ServerProgram program) => new(program, MemberArguments.OnFreePorts(Data), BenchServer.LargeQuota);
 
     private void Note(ServerProgram program, string metric, TimeSpan took, long read, double wanted)
     {

@@ -22,8 +22,8 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
 
     private readonly ObjectSet _objects = new(options.ManyKeys, Requests.ValueBytes);
     private readonly string _root = DataDirectory.Fresh(options.Directory, "keys");
-    private readonly string _leaderUrl = BenchServer.Url(BenchServer.FreePort());
-    private readonly string _followerUrl = BenchServer.Url(BenchServer.FreePort());
+    private readonly string _leaderUrl = Ports.NextUrl();
+    private readonly string _followerUrl = Ports.NextUrl();
     private readonly List<string[]> _rows = [["", tenet.Name, "wanted"]];
 
     public async Task<Report> RunAsync()
@@ -36,7 +36,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
             if (options.WantsScenario("snapshot"))
                 await JoinAsync(leader);
             await _objects.UpdateAsync(leader.Port, PacedUpdates);
-            leader.Kill();
+            leader.Process.Kill();
         }
 
         if (options.WantsScenario("restart") || options.WantsScenario("snapshot"))
@@ -56,7 +56,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
     {
         using MemberCalls calls = new(member.Port);
         long began = Stopwatch.GetTimestamp();
-        while (!member.HasExited && Stopwatch.GetElapsedTime(began) < MaxWait)
+        while (!member.Process.HasExited && Stopwatch.GetElapsedTime(began) < MaxWait)
         {
             if (await calls.StatusAsync(MaxWait) is { } status && status.RaftAppliedIndex >= index)
                 return status;
@@ -102,7 +102,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
     private async Task CompareUpdatesAsync(BenchServer large)
     {
         ObjectSet few = new(FewKeys, Requests.ValueBytes);
-        using BenchServer small = Start("small", BenchServer.Url(BenchServer.FreePort()));
+        using BenchServer small = Start("small", Ports.NextUrl());
         await small.WaitHealthyAsync();
         await few.StoreAsync(small.Port);
         await UpdateAsync(small, few, PacedUpdates, double.PositiveInfinity);
@@ -176,13 +176,12 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
         }
     }
 
-    private BenchServer Start(string name, string url, bool joins = false) => BenchServer.Start(tenet, Path.Combine(_root, name), BenchServer.FreePort(),
-    [
-        "--name", name, "--listen-peer-urls", url, "--initial-advertise-peer-urls", url,
-        "--initial-cluster", joins ? $"leader={_leaderUrl},{name}={url}" : $"{name}={url}",
-        "--initial-cluster-state", joins ? "existing" : "new",
-        "--memory-limit", $"{options.ManyKeysLimit}MiB", BenchServer.LargeQuota,
-    ]);
+    private BenchServer Start(string name, string url, bool joins = false)
+    {
+        MemberArguments member = new(Path.Combine(_root, name), Ports.NextUrl(), url) { Name = name, ClusterState = joins ? "existing" : "new" };
+        member = joins ? member with { InitialCluster = $"leader={_leaderUrl},{name}={url}" } : member.Alone();
+        return new BenchServer(tenet, member, "--memory-limit", $"{options.ManyKeysLimit}MiB", BenchServer.LargeQuota);
+    }
 
     private void Note(string metric, FormattableString value, string wanted = "")
     {

@@ -21,8 +21,8 @@ internal static partial class PageCache
     /// <summary>Also drops the pages that a running member has mapped. Returns false if the system refuses: it takes root.</summary>
     public static bool TryDrop(string directory, BenchServer member)
     {
-        using SafeFileHandle process = new(Open(PidfdOpen, member.ProcessId, 0), ownsHandle: true);
-        foreach (string line in File.ReadAllLines($"/proc/{member.ProcessId}/maps").Where(static line => line.Contains("/member/", StringComparison.Ordinal)))
+        using SafeFileHandle process = new(Open(PidfdOpen, member.Process.Id, 0), ownsHandle: true);
+        foreach (string line in File.ReadAllLines($"/proc/{member.Process.Id}/maps").Where(static line => line.Contains("/member/", StringComparison.Ordinal)))
         {
             long[] bounds = [.. line.Split(' ')[0].Split('-').Select(static address => long.Parse(address, NumberStyles.HexNumber, CultureInfo.InvariantCulture))];
             for (long at = bounds[0]; at < bounds[1]; at += Step)

@@ -1,46 +1,41 @@
 using System.Diagnostics;
-using System.Globalization;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Bench.Cluster;
 
-/// <summary>Three members on this machine, each with its own data directory. Members are known by their number, 0 to 2.</summary>
+/// <summary>Members on this machine, each with its own data directory. Members are known by their number, from 0.</summary>
 internal sealed class BenchCluster : IDisposable
 {
-    public const int Size = 3;
-
     /// <summary>The timeout for a state that the cluster reaches by itself.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
     private readonly ServerProgram _program;
-    private readonly string _directory;
-    private readonly string[] _flags;
-    private readonly int[] _clientPorts = [.. Enumerable.Range(0, Size).Select(_ => BenchServer.FreePort())];
-    private readonly int[] _peerPorts = [.. Enumerable.Range(0, Size).Select(_ => BenchServer.FreePort())];
-    private readonly BenchServer[] _members = new BenchServer[Size];
+    private readonly List<BenchServer> _members = [];
     private readonly MemberCalls[] _calls;
 
-    private BenchCluster(ServerProgram program, string directory, string[] flags)
+    private BenchCluster(ServerProgram program, MemberArguments[] members)
     {
-        _flags = flags;
         _program = program;
-        _directory = directory;
-        _calls = [.. _clientPorts.Select(port => new MemberCalls(port))];
+        _calls = [.. members.Select(static member => new MemberCalls(member.ClientPort))];
     }
 
     public IReadOnlyList<BenchServer> Members => _members;
 
     public IReadOnlyList<MemberCalls> Calls => _calls;
 
-    /// <summary>Starts the members and waits until each answers linearizable reads.</summary>
-    public static async Task<BenchCluster> StartAsync(ServerProgram program, string directory, params string[] flags)
+    /// <summary>Founds a cluster of three.</summary>
+    public static Task<BenchCluster> StartAsync(ServerProgram program, string directory, params string[] flags) =>
+        StartAsync(program, [.. MemberArguments.Founders(3, directory).Select(static member => member with { ClusterToken = "bench" })], flags);
+
+    /// <summary>Starts the members, for the first time or on the directories that they left, and waits until each answers linearizable reads.</summary>
+    public static async Task<BenchCluster> StartAsync(ServerProgram program, MemberArguments[] members, string[] flags)
     {
-        BenchCluster cluster = new(program, directory, flags);
+        BenchCluster cluster = new(program, members);
         try
         {
-            for (int number = 0; number < Size; number++)
-                cluster.StartMember(number);
+            foreach (MemberArguments member in members)
+                cluster._members.Add(new BenchServer(program, member, flags));
             foreach (BenchServer member in cluster._members)
                 await member.WaitHealthyAsync();
             await cluster.WaitInSyncAsync();
@@ -52,17 +47,6 @@ internal sealed class BenchCluster : IDisposable
             throw;
         }
     }
-
-    /// <summary>Starts the process of a member, for the first time or on the directory that it left.</summary>
-    public void StartMember(int number) => _members[number] = BenchServer.Start(_program, Path.Combine(_directory, $"m{number}"), _clientPorts[number],
-    [
-        "--name", $"m{number}",
-        "--listen-peer-urls", BenchServer.Url(_peerPorts[number]),
-        "--initial-advertise-peer-urls", BenchServer.Url(_peerPorts[number]),
-        "--initial-cluster", string.Join(',', _peerPorts.Select((port, other) => string.Create(CultureInfo.InvariantCulture, $"m{other}={BenchServer.Url(port)}"))),
-        "--initial-cluster-token", "bench",
-        .. _flags,
-    ]);
 
     /// <summary>The number of the leader that all members agree on, once all have applied what the leader had.</summary>
     public async Task<int> WaitInSyncAsync()
@@ -79,15 +63,16 @@ internal sealed class BenchCluster : IDisposable
             await Task.Delay(20);
         }
 
-        throw new InvalidOperationException($"three members of {_program.Name} do not agree: {string.Join(", ", states.Select(state => state?.ToString() ?? "silent"))}");
+        throw new InvalidOperationException($"the members of {_program.Name} do not agree: {string.Join(", ", states.Select(state => state?.ToString() ?? "silent"))}");
     }
+
+    /// <summary>Closes the connections of <see cref="Calls"/> for good, so that the members have only those of a load.</summary>
+    public void Disconnect() => Array.ForEach(_calls, static calls => calls.Dispose());
 
     public void Dispose()
     {
-        foreach (BenchServer? member in _members)
-            member?.Dispose();
-        foreach (MemberCalls calls in _calls)
-            calls.Dispose();
+        _members.ForEach(static member => member.Dispose());
+        Disconnect();
     }
 
     private async Task<bool> HaveAppliedAsync(ulong index, long began)

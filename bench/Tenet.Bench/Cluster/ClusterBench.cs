@@ -90,7 +90,7 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
     {
         (BenchServer leader, BenchServer[] followers) = await RolesAsync(cluster);
         Note(program, "8 × 4 puts, p99", "ms", await PutP99Async(leader), 0, false);
-        await followers[0].PauseAsync();
+        await followers[0].Process.PauseAsync();
         try
         {
             Note(program, "the same while a follower is stopped", "ms", await PutP99Async(leader), 0, false);
@@ -98,10 +98,8 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
         finally
         {
             // Started anew: a follower of etcd that was stopped under load sometimes does not catch up by itself.
-            int number = cluster.Members.Index().First(member => member.Item == followers[0]).Index;
-            followers[0].Dispose();
-            cluster.StartMember(number);
-            await cluster.Members[number].WaitHealthyAsync();
+            followers[0].Restart();
+            await followers[0].WaitHealthyAsync();
         }
 
         await cluster.WaitInSyncAsync();

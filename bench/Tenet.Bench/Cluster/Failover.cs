@@ -29,8 +29,7 @@ internal sealed class Failover(BenchCluster cluster)
         }
 
         TimeSpan took = await KillAndWriteAsync(cluster.Members[leader], others);
-        cluster.Members[leader].Dispose();
-        cluster.StartMember(leader);
+        cluster.Members[leader].Restart();
         await cluster.Members[leader].WaitHealthyAsync();
         return took;
     }
@@ -39,7 +38,7 @@ internal sealed class Failover(BenchCluster cluster)
     {
         TaskCompletionSource<TimeSpan> written = new(TaskCreationOptions.RunContinuationsAsynchronously);
         long began = Stopwatch.GetTimestamp();
-        leader.Kill();
+        leader.Process.Kill();
         List<Task> puts = [];
         while (!written.Task.IsCompleted && Stopwatch.GetElapsedTime(began) < Limit)
         {

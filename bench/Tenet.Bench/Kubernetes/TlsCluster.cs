@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace Tenet.Bench.Kubernetes;
@@ -10,7 +9,7 @@ internal sealed class TlsCluster : IDisposable
 
     private readonly string _directory;
     private readonly List<Certificates> _memberFiles = [];
-    private readonly List<Process> _processes = [];
+    private readonly List<BenchServer> _members = [];
     private readonly List<string> _metricsUrls = [];
     private readonly List<string> _endpoints = [];
     private readonly HttpClient _http = new();
@@ -34,7 +33,7 @@ internal sealed class TlsCluster : IDisposable
 
     public IReadOnlyList<string> PeerUrls { get; private set; } = [];
 
-    public IEnumerable<int> ProcessIds => _processes.Select(static process => process.Id);
+    public IEnumerable<int> ProcessIds => _members.Select(static member => member.Process.Id);
 
     /// <summary>Starts the members and waits until each is healthy.</summary>
     /// <param name="program">The server.</param>
@@ -46,12 +45,12 @@ internal sealed class TlsCluster : IDisposable
         TlsCluster cluster = new(directory);
         try
         {
-            string[] peers = [.. Enumerable.Range(0, size).Select(static _ => TlsUrl())];
-            cluster.PeerUrls = peers;
-            for (int number = 0; number < size; number++)
-                cluster.Start(program, number, peers, flags?.Invoke(Name(number)) ?? []);
-            foreach (string url in cluster._metricsUrls)
-                await cluster.WaitHealthyAsync(url);
+            MemberArguments[] founders = MemberArguments.Founders(size, directory, "https");
+            cluster.PeerUrls = [.. founders.Select(static member => member.PeerUrl)];
+            foreach (MemberArguments member in founders)
+                cluster.Start(program, member, flags?.Invoke(member.Name!) ?? []);
+            foreach ((BenchServer member, string url) in cluster._members.Zip(cluster._metricsUrls))
+                await member.Process.HealthyAsync(cluster._http, url, StartTimeout);
 
             // A member's first page of metrics costs more than later ones.
             await cluster.SyncsAsync();
@@ -64,19 +63,13 @@ internal sealed class TlsCluster : IDisposable
         }
     }
 
-    public void Connect(GrpcConnection connection, int member) => connection.Connect(new Uri(_endpoints[member]).Port, ClientFiles.ClientOptions());
+    public void Connect(GrpcConnection connection, int member) => connection.Connect(_members[member].Port, ClientFiles.ClientOptions());
 
     /// <summary>The syncs of all members so far: one for each sync of the log, and two for each commit of the database.</summary>
     public async Task<double> SyncsAsync()
     {
-        double syncs = 0;
-        foreach (string url in _metricsUrls)
-        {
-            string[] lines = (await _http.GetStringAsync(new Uri(url + "/metrics"))).Split('\n');
-            syncs += Metric(lines, "etcd_disk_wal_fsync_duration_seconds_count ") + 2 * Metric(lines, "etcd_disk_backend_commit_duration_seconds_count ");
-        }
-
-        return syncs;
+        double[] counts = await SumsAsync("etcd_disk_wal_fsync_duration_seconds_count ", "etcd_disk_backend_commit_duration_seconds_count ");
+        return counts[0] + 2 * counts[1];
     }
 
     /// <summary>Adds up a metric of all members.</summary>
@@ -96,73 +89,26 @@ internal sealed class TlsCluster : IDisposable
         Metric((await _http.GetStringAsync(new Uri(_metricsUrls[0] + "/metrics"))).Split('\n'), "etcd_server_is_leader ") == 0 ? 0 : 1;
 
     /// <summary>Kills a member and starts it again. Does not wait until it serves.</summary>
-    public void Restart(int member)
-    {
-        using Process killed = _processes[member];
-        killed.Kill();
-        killed.WaitForExit();
-        _processes[member] = Process.Start(killed.StartInfo)!;
-    }
+    public void Restart(int member) => _members[member].Restart();
 
     public void Dispose()
     {
-        foreach (Process process in _processes)
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-        }
-
+        _members.ForEach(static member => member.Dispose());
         _http.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static string TlsUrl() => string.Create(CultureInfo.InvariantCulture, $"https://127.0.0.1:{BenchServer.FreePort()}");
-
-    private static string Name(int number) => string.Create(CultureInfo.InvariantCulture, $"m{number}");
-
     private static double Metric(string[] lines, string name) =>
         double.Parse(lines.First(line => line.StartsWith(name, StringComparison.Ordinal)).AsSpan(name.Length), CultureInfo.InvariantCulture);
 
-    private void Start(ServerProgram program, int number, string[] peers, string[] flags)
+    private void Start(ServerProgram program, MemberArguments member, string[] flags)
     {
-        _endpoints.Add(TlsUrl());
-        _metricsUrls.Add(BenchServer.Url(BenchServer.FreePort()));
-        _memberFiles.Add(ClientFiles.CopyTo(Path.Combine(_directory, Name(number) + "-tls")));
-        (string ca, string cert, string key) = _memberFiles[number];
-        _processes.Add(program.Server.Start(
-        [
-            "--name", Name(number), "--data-dir", Path.Combine(_directory, Name(number)), "--log-level", "error",
-            "--listen-client-urls", _endpoints[number], "--advertise-client-urls", _endpoints[number], "--listen-metrics-urls", _metricsUrls[number],
-            "--listen-peer-urls", peers[number], "--initial-advertise-peer-urls", peers[number],
-            "--initial-cluster", string.Join(',', peers.Select(static (url, other) => $"{Name(other)}={url}")),
-            "--client-cert-auth", "--trusted-ca-file", ca, "--cert-file", cert, "--key-file", key,
-            "--peer-client-cert-auth", "--peer-trusted-ca-file", ca, "--peer-cert-file", cert, "--peer-key-file", key,
-            "--snapshot-count", "10000", "--quota-backend-bytes", "8000000000", .. flags,
-        ]));
-    }
-
-    private async Task WaitHealthyAsync(string url)
-    {
-        long began = Stopwatch.GetTimestamp();
-        while (!await IsHealthyAsync(url))
-        {
-            if (Stopwatch.GetElapsedTime(began) > StartTimeout || _processes.Any(static process => process.HasExited))
-                throw new InvalidOperationException("a member did not start; its log is above");
-            await Task.Delay(50);
-        }
-    }
-
-    private async Task<bool> IsHealthyAsync(string url)
-    {
-        try
-        {
-            using HttpResponseMessage response = await _http.GetAsync(new Uri(url + "/health"));
-            return response.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
+        Certificates files = ClientFiles.CopyTo(member.DataDirectory + "-tls");
+        MemberTls tls = new(files.CertFile, files.KeyFile, files.CaFile);
+        _memberFiles.Add(files);
+        _endpoints.Add(member.ClientUrl);
+        _metricsUrls.Add(Ports.NextUrl());
+        member = member with { MetricsUrl = _metricsUrls[^1], ClientTls = tls, PeerTls = tls };
+        _members.Add(new BenchServer(program, member, ["--snapshot-count", "10000", "--quota-backend-bytes", "8000000000", .. flags]));
     }
 }

@@ -38,11 +38,11 @@ internal sealed class MemberGuard(IReadOnlyList<BenchServer> members, double sto
             {
                 Fate = "stopped";
                 foreach (BenchServer member in members)
-                    member.Kill();
+                    member.Process.Kill();
                 return;
             }
 
-            if (members.Any(static member => member.HasExited))
+            if (members.Any(static member => member.Process.HasExited))
             {
                 Fate = "crashed";
                 return;

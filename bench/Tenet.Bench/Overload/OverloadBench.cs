@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Tenet.Bench.Cluster;
 using Tenet.Bench.Pages;
 
 namespace Tenet.Bench.Overload;
@@ -10,6 +11,7 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
 {
     private const double EtcdStopMebibytes = 2_048;
     private static readonly int[] Sizes = [1, 3];
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long the members are observed after a load, while they clean up behind its callers.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(1);
@@ -38,6 +40,15 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
 
     private static string Show(double? number, string format, string unit = "") => number is { } known ? known.ToString(format, CultureInfo.InvariantCulture) + unit : "–";
 
+    /// <summary>The highest term that a member tells; null if none answers.</summary>
+    private static async Task<ulong?> TermAsync(BenchCluster cluster) => (await Task.WhenAll(cluster.Members.Select(TermOfAsync))).Max();
+
+    private static async Task<ulong?> TermOfAsync(BenchServer member)
+    {
+        using MemberCalls calls = new(member.Port);
+        return member.Process.HasExited ? null : (await calls.StatusAsync(StatusTimeout))?.RaftTerm;
+    }
+
     private async Task RunAsync(ServerProgram program, int size, StringBuilder text, StringBuilder tables)
     {
         void Print(string line)
@@ -54,21 +65,25 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
         Print(Line(rows[0]));
         foreach (IGrouping<bool, OverloadLoad> loads in _loads.All.Where(load => options.WantsScenario(load.Name)).GroupBy(static load => load.NeedsKeys))
         {
-            using OverloadCluster cluster = new(program, DataDirectory.Fresh(options.Directory, "overload"), size, Configure(program));
+            string directory = DataDirectory.Fresh(options.Directory, "overload");
+            MemberArguments[] members = MemberArguments.Founders(size, directory);
+            string[] flags = [.. Configure(program)];
             if (loads.Key)
             {
                 // With the default count a restarted etcd would keep all entries of the fill in its memory.
-                await _loads.FillAsync(await cluster.StartAsync("--snapshot-count", "500"));
+                using BenchCluster cluster = await BenchCluster.StartAsync(program, members, [.. flags, "--snapshot-count", "500"]);
+                await _loads.FillAsync(cluster.Members[await cluster.WaitInSyncAsync()].Port);
                 await cluster.WaitInSyncAsync();
-                cluster.Kill();
             }
 
             foreach (OverloadLoad load in loads)
             {
+                using BenchCluster cluster = await BenchCluster.StartAsync(program, members, flags);
                 rows.Add(await MeasureAsync(cluster, load, IsTenet(program) ? double.MaxValue : EtcdStopMebibytes));
                 Print(Line(rows[^1]));
-                cluster.Kill();
             }
+
+            Directory.Delete(directory, recursive: true);
         }
 
         tables.Append(title).Append(":\n\n").Append(Report.Table(rows));
@@ -90,10 +105,11 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
         return flags;
     }
 
-    private async Task<string[]> MeasureAsync(OverloadCluster cluster, OverloadLoad load, double stopMebibytes)
+    private async Task<string[]> MeasureAsync(BenchCluster cluster, OverloadLoad load, double stopMebibytes)
     {
-        int port = await cluster.StartAsync();
-        ulong? termBefore = await cluster.TermAsync();
+        int port = cluster.Members[await cluster.WaitInSyncAsync()].Port;
+        cluster.Disconnect();
+        ulong? termBefore = await TermAsync(cluster);
         using SecondClient second = new(port);
         await second.PrepareAsync();
         MemberGuard guard = new(cluster.Members, stopMebibytes);
@@ -114,7 +130,7 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
         await Task.WhenAny(Task.Delay(Aftermath), guarding);
         await stopSecond.CancelAsync();
         await calling;
-        ulong? termAfter = await cluster.TermAsync();
+        ulong? termAfter = await TermAsync(cluster);
         await stopGuard.CancelAsync();
         await guarding;
 

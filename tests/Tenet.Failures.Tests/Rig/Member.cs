@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Failures.Tests.Rig;
 
 /// <summary>A member's process, with client certificates on both ports and a memory limit.</summary>
@@ -25,7 +23,7 @@ internal sealed class Member : IAsyncDisposable
 
     public string Url { get; }
 
-    public string PeerUrl { get; } = $"https://127.0.0.1:{Ports.Next()}";
+    public string PeerUrl { get; } = Ports.NextUrl("https");
 
     public Relay Relay { get; }
 
@@ -36,25 +34,14 @@ internal sealed class Member : IAsyncDisposable
     /// <summary>The operator's client. It does not go through the relay.</summary>
     public TenetClient Root => _root!;
 
-    public Task StartAsync(string[] clusterFlags)
+    public Task StartAsync(MemberArguments arguments)
     {
-        string[] tls = ["client-cert-auth", $"cert-file={_pair.CertFile}", $"key-file={_pair.KeyFile}", $"trusted-ca-file={_authority.File}"];
+        MemberTls tls = MemberTls.Of(_pair, _authority.File);
         string[] memoryLimit = _binary.IsEtcd ? [] : ["--memory-limit=512MiB"];
         _root = new TenetClient(new TenetClientOptions { Endpoints = [Url], TrustedCaFile = _authority.File, CertFile = _rootPair.CertFile, KeyFile = _rootPair.KeyFile });
-        _program = RunningProgram.Start(_binary,
-        [
-            .. clusterFlags,
-            .. tls.Select(static flag => $"--{flag}"),
-            .. tls.Select(static flag => $"--peer-{flag}"),
-            .. memoryLimit,
-            $"--listen-client-urls={Url}",
-            $"--advertise-client-urls={Url}",
-            $"--listen-peer-urls={PeerUrl}",
 
-            // Twice the defaults, because many clusters share the machine.
-            "--heartbeat-interval=200",
-            "--election-timeout=2000",
-        ]);
+        // Twice the default times, because many clusters share the machine.
+        _program = (arguments with { ClientTls = tls, PeerTls = tls }).Start(_binary, [.. memoryLimit, "--heartbeat-interval=200", "--election-timeout=2000"]);
         return _program.ServesAsync(Wait.Limit);
     }
 

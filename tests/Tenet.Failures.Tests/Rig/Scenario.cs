@@ -1,5 +1,4 @@
 using Tenet.Failures.Tests.Subjects;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Failures.Tests.Rig;
 

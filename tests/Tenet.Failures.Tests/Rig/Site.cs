@@ -1,5 +1,4 @@
 using Tenet.Client.Calls;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -57,7 +56,7 @@ internal sealed class Site : IAsyncDisposable
         await ChangeAsync(() => Root.Auth.EnableAsync());
     }
 
-    public Task StartMembersAsync() => Task.WhenAll(Members.Where(static member => !member.IsRunning).Select(member => member.StartAsync(ClusterFlags(member))));
+    public Task StartMembersAsync() => Task.WhenAll(Members.Where(static member => !member.IsRunning).Select(member => member.StartAsync(ArgumentsOf(member))));
 
     public void SetRelays(RelayState state)
     {
@@ -121,7 +120,7 @@ internal sealed class Site : IAsyncDisposable
         string[] bump = kind == RestoreKind.BumpedRevision ? ["--bump-revision=1000000000", "--mark-compacted"] : [];
         ServerBinary tool = _binary.IsEtcd ? ServerBinary.Native("etcdutl", Binaries.Etcdutl) : Binaries.Built("tenetutl");
         foreach (Member member in Members)
-            await Tool.OutputAsync(tool.FileName, [.. tool.Prefix, "snapshot", "restore", _directory["backup.db"], .. ClusterFlags(member), .. bump]);
+            await Tool.OutputAsync(tool.FileName, [.. tool.Prefix, "snapshot", "restore", _directory["backup.db"], .. ArgumentsOf(member).Identity, .. bump]);
         await Task.WhenAll(Members.Select(static member => member.KillAsync()));
         await StartMembersAsync();
 
@@ -142,14 +141,9 @@ internal sealed class Site : IAsyncDisposable
 
     private Task<PutResult> AdvanceAsync() => Wait.RepeatAsync(() => Keys.PutAsync("other", ""));
 
-    private string[] ClusterFlags(Member member) =>
-    [
-        $"--name={member.Name}",
-        $"--data-dir={_directory[$"{member.Name}-{_data}"]}",
-        $"--initial-advertise-peer-urls={member.PeerUrl}",
-        $"--initial-cluster={string.Join(',', Members.Select(static each => $"{each.Name}={each.PeerUrl}"))}",
-        $"--initial-cluster-token={_token}",
-    ];
+    private MemberArguments ArgumentsOf(Member member) => PlaceOf(member).Among(Members.Select(PlaceOf));
+
+    private MemberArguments PlaceOf(Member member) => new(_directory[$"{member.Name}-{_data}"], member.Url, member.PeerUrl) { Name = member.Name, ClusterToken = _token };
 
     /// <summary>Makes a change, and waits until all members have applied it.</summary>
     /// <param name="change">The call.</param>

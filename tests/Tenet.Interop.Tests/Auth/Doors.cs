@@ -30,20 +30,18 @@ internal sealed class Doors(bool hasCertificates) : IAsyncDisposable
         (Valid, Lost) = (_authority.Issue("valid", ""), _authority.Issue("lost", "lost"));
         string crl = _authority.Revoke("crl");
         await File.WriteAllTextAsync(_scratch["jwt"], "a key for tests");
-        string[] Tls(string prefix) => [$"--{prefix}cert-file={own.CertFile}", $"--{prefix}key-file={own.KeyFile}", $"--{prefix}trusted-ca-file={_authority.File}"];
+        MemberTls? tls = hasCertificates ? MemberTls.Of(own, _authority.File) : null;
         string[] asClient = hasCertificates ? [$"--cacert={_authority.File}", $"--cert={Valid.CertFile}", $"--key={Valid.KeyFile}"] : [];
         string[] guard = hasCertificates
-            ? [.. Tls(""), .. Tls("peer-"), "--client-cert-auth", "--peer-client-cert-auth", $"--client-crl-file={crl}", $"--peer-crl-file={crl}"]
+            ? [$"--client-crl-file={crl}", $"--peer-crl-file={crl}"]
             : [$"--auth-token=jwt,sign-method=HS256,priv-key={_scratch["jwt"]}", "--bcrypt-cost=4"];
-        await Start(Binaries.Subject,
-        [
-            $"--data-dir={_scratch["data"]}", $"--listen-client-urls={Url("client")}", $"--advertise-client-urls={Urls["client"]}", $"--listen-metrics-urls={Url("metrics")}",
-            $"--listen-peer-urls={Url("peer")}", "--cors=http://own.example:8080", "--enable-pprof", "--enable-grpc-reflection", "--console=write", $"--audit-log={AuditLog}", .. guard,
-        ]).ServesAsync();
+        MemberArguments member = new(_scratch["data"], Url("client"), Url("peer")) { MetricsUrl = Url("metrics"), ClientTls = tls, PeerTls = tls };
+        string[] flags = ["--cors=http://own.example:8080", "--enable-pprof", "--enable-grpc-reflection", "--console=write", $"--audit-log={AuditLog}", .. guard];
+        await Start(Binaries.Subject, member.Build(flags)).ServesAsync();
 
         string endpoints = $"--endpoints={Urls["client"]}";
         string sample = Path.Combine(SourceTree.Root, "tests/Tenet.Utl.Tests/Archives/version2");
-        string[] proxyGuard = hasCertificates ? [.. Tls(""), $"--client-crl-file={crl}"] : [];
+        string[] proxyGuard = hasCertificates ? [$"--cert-file={own.CertFile}", $"--key-file={own.KeyFile}", $"--trusted-ca-file={_authority.File}", $"--client-crl-file={crl}"] : [];
         RunningProgram proxy = Start(Binaries.Subject, ["grpc-proxy", "start", endpoints, $"--listen-addr={new Uri(Url("proxy")).Authority}", .. asClient, .. proxyGuard]);
         RunningProgram gateway = Start(Binaries.Subject, ["gateway", "start", endpoints, $"--listen-addr={new Uri(Url("gateway")).Authority}"]);
         Secret = "/a-secret-for-the-console/";

@@ -201,15 +201,12 @@ internal sealed partial class Cluster : IAsyncDisposable
     private string Describe()
     {
         const int Lines = 25;
-        const int LineLength = 400;
         string? directory = Environment.GetEnvironmentVariable("TENET_CLUSTER_LOGS");
         StringBuilder text = new();
         foreach (ClusterMember member in _all)
         {
-            string[] lines = member.Log.Split('\n');
             text.Append("=== ").Append(member).Append(member.IsRunning ? "" : " (not running)").AppendLine();
-            foreach (string line in lines.Skip(lines.Length - Lines))
-                text.AppendLine(line.Length > LineLength ? line[..LineLength] : line);
+            text.AppendLine(RunningProgram.LastLines(member.Log, Lines));
             if (directory is not null)
             {
                 System.IO.Directory.CreateDirectory(directory);

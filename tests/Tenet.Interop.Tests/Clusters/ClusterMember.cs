@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -45,10 +44,10 @@ internal sealed class ClusterMember : IAsyncDisposable
 
     public PeerRelay? Relay { get; }
 
-    public string ClientUrl => $"http://127.0.0.1:{Text(ClientPort)}";
+    public string ClientUrl => $"http://127.0.0.1:{ClientPort}";
 
     /// <summary>Where the others find it: the relay in front of it if there is one.</summary>
-    public string PeerUrl => $"{_settings.PeerScheme}://127.0.0.1:{Text(Relay?.Port ?? PeerPort)}";
+    public string PeerUrl => $"{_settings.PeerScheme}://127.0.0.1:{Relay?.Port ?? PeerPort}";
 
     /// <summary>Calls end after 5 s.</summary>
     public EtcdClient Client { get; }
@@ -71,21 +70,13 @@ internal sealed class ClusterMember : IAsyncDisposable
         Assert.False(IsRunning, $"{Name} runs already");
         if (_program is not null)
             _earlier.Append(_program.Log);
-        string[] own =
-        [
-            "--name", Name,
-            "--data-dir", DataDirectory,
-            "--listen-client-urls", ClientUrl,
-            "--advertise-client-urls", ClientUrl,
-            "--listen-peer-urls", $"{_settings.PeerScheme}://127.0.0.1:{Text(PeerPort)}",
-            "--initial-advertise-peer-urls", PeerUrl,
-            "--bcrypt-cost", "4",
-            .. _settings.Discovery is { } discovery
-                ? new[] { "--discovery-endpoints", discovery.Endpoint, "--discovery-token", discovery.Token }
-                : ["--initial-cluster", initialCluster, "--initial-cluster-state", initialClusterState, "--initial-cluster-token", _settings.Token],
-        ];
+        MemberArguments member = new(DataDirectory, ClientUrl, $"{_settings.PeerScheme}://127.0.0.1:{PeerPort}") { Name = Name, AdvertisedPeerUrl = PeerUrl };
+        if (_settings.PeerTls is { } tls)
+            member = member with { PeerTls = MemberTls.Of(tls.Pair, tls.CaFile) };
+        if (_settings.Discovery is null)
+            member = member with { InitialCluster = initialCluster, ClusterState = initialClusterState, ClusterToken = _settings.Token };
         _earlier.AppendLine(CultureInfo.InvariantCulture, $"--- {Name} starts {Binary}");
-        _program = RunningProgram.Start(Binary, [.. own, .. _settings.Flags(Binary), .. more]);
+        _program = member.Start(Binary, ["--bcrypt-cost", "4", .. _settings.Flags(Binary), .. more]);
     }
 
     /// <summary>Starts the program on the data that it left, and waits until it serves.</summary>
@@ -120,6 +111,4 @@ internal sealed class ClusterMember : IAsyncDisposable
         if (_program is not null)
             await _program.DisposeAsync();
     }
-
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

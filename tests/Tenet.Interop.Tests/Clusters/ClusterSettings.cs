@@ -1,5 +1,4 @@
 using System.Globalization;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Clusters;
 
@@ -80,12 +79,10 @@ internal sealed record ClusterSettings
             yield return "--backup-interval=200ms";
         }
 
-        if (PeerTls is { } tls)
+        if (Discovery is { } discovery)
         {
-            yield return $"--peer-cert-file={tls.Pair.CertFile}";
-            yield return $"--peer-key-file={tls.Pair.KeyFile}";
-            yield return $"--peer-trusted-ca-file={tls.CaFile}";
-            yield return "--peer-client-cert-auth";
+            yield return $"--discovery-endpoints={discovery.Endpoint}";
+            yield return $"--discovery-token={discovery.Token}";
         }
 
         if (InitialCorruptCheck)

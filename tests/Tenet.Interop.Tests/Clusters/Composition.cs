@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Clusters;
 
 /// <summary>Which program each member of a cluster runs, as test names show it.</summary>

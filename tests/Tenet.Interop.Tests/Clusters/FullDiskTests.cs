@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Clusters;
 

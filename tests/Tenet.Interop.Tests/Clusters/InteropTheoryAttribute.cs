@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Clusters;
 
 /// <summary>A test of several cases that needs real etcd beside Tenet.</summary>

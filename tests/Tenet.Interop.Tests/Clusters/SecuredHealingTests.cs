@@ -12,11 +12,12 @@ public sealed class SecuredHealingTests : IAsyncLifetime, IDisposable
     private readonly TestAuthority _authority;
     private readonly TestPair _pair;
     private readonly TestPair _caller;
-    private readonly (string Client, string Peer)[] _urls = [.. Enumerable.Range(0, 3).Select(static _ => ($"https://127.0.0.1:{Ports.Next()}", $"https://127.0.0.1:{Ports.Next()}"))];
+    private readonly MemberArguments[] _members;
     private readonly RunningProgram?[] _programs = new RunningProgram?[3];
 
     public SecuredHealingTests()
     {
+        _members = MemberArguments.Founders(3, _scratch.Path, "https");
         _authority = new TestAuthority(_scratch.Path);
         _pair = _authority.Issue("member", "member", "127.0.0.1");
         _caller = _authority.Issue("root", "root");
@@ -86,15 +87,9 @@ public sealed class SecuredHealingTests : IAsyncLifetime, IDisposable
     private RunningProgram Start(int index)
     {
         ServerBinary bounded = Binaries.Subject with { FileName = "env", Prefix = [$"DOTNET_GCHeapHardLimit={HeapBytes:x}", Binaries.Subject.FileName, .. Binaries.Subject.Prefix] };
-        (string client, string peer) = _urls[index];
-        return _programs[index] = RunningProgram.Start(bounded,
-        [
-            "--name", $"m{index}", "--data-dir", _scratch[$"m{index}"], "--bcrypt-cost", "4", "--snapshot-count", "10", "--snapshot-catchup-entries", "5",
-            "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-            "--initial-cluster", string.Join(',', _urls.Select(static (urls, at) => $"m{at}={urls.Peer}")),
-            "--cert-file", _pair.CertFile, "--key-file", _pair.KeyFile, "--trusted-ca-file", _authority.File, "--client-cert-auth",
-            "--peer-cert-file", _pair.CertFile, "--peer-key-file", _pair.KeyFile, "--peer-trusted-ca-file", _authority.File, "--peer-client-cert-auth",
-        ]);
+        MemberTls tls = MemberTls.Of(_pair, _authority.File);
+        MemberArguments member = _members[index] with { ClientTls = tls, PeerTls = tls };
+        return _programs[index] = member.Start(bounded, "--bcrypt-cost", "4", "--snapshot-count", "10", "--snapshot-catchup-entries", "5");
     }
 
     private async Task<string> CtlAsync(int index, string? input, params string[] arguments)
@@ -106,6 +101,6 @@ public sealed class SecuredHealingTests : IAsyncLifetime, IDisposable
 
     private Task<ToolResult> RunAsync(int index, string? input, params string[] arguments) => Tool.RunAsync(
         Binaries.Etcdctl,
-        ["--endpoints", _urls[index].Client, "--cacert", _authority.File, "--cert", _caller.CertFile, "--key", _caller.KeyFile, "--command-timeout", "60s", .. arguments],
+        ["--endpoints", _members[index].ClientUrl, "--cacert", _authority.File, "--cert", _caller.CertFile, "--key", _caller.KeyFile, "--command-timeout", "60s", .. arguments],
         input);
 }

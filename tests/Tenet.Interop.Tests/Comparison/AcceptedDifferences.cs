@@ -1,4 +1,3 @@
-using Tenet.Interop.Tests.Processes;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Interop.Tests.Comparison;

@@ -1,7 +1,6 @@
 using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Ends;
 using Tenet.Interop.Tests.Gateway;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Proxy;
 using Tenet.Protocol.Etcdserverpb;
 

@@ -1,5 +1,4 @@
 using Tenet.Interop.Tests.Clusters;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Ends;
 

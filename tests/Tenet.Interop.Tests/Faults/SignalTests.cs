@@ -54,13 +54,7 @@ public sealed class SignalTests
     private static async Task<string> EndAsync(ServerBinary binary, string ignored, string[] signals)
     {
         using Scratch scratch = new();
-        string url = $"http://127.0.0.1:{Ports.Next()}";
-        string peers = $"http://127.0.0.1:{Ports.Next()}";
-        string[] flags =
-        [
-            "--data-dir", scratch["data"], "--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", peers,
-            "--initial-advertise-peer-urls", peers, "--initial-cluster", $"default={peers}", "--log-outputs", $"stderr,{scratch["log"]}",
-        ];
+        string[] flags = MemberArguments.OnFreePorts(scratch["data"]).Alone().Build("--log-outputs", $"stderr,{scratch["log"]}");
         using Process supervisor = Tool.Start("perl", ["-e", Supervisor, ignored, binary.FileName, .. binary.Prefix, .. flags]);
         Task<string> errors = supervisor.StandardError.ReadToEndAsync();
         string started = await supervisor.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException(await errors);

@@ -60,13 +60,8 @@ public sealed class StartUpTests
     public async Task A_member_whose_standard_streams_are_closed_serves()
     {
         using Scratch scratch = new();
-        string url = $"http://127.0.0.1:{Ports.Next()}";
-        string peers = $"http://127.0.0.1:{Ports.Next()}";
-        string[] command =
-        [
-            Binaries.Subject.FileName, .. Binaries.Subject.Prefix, "--data-dir", scratch["data"], "--listen-client-urls", url, "--advertise-client-urls", url,
-            "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", $"default={peers}",
-        ];
+        string url = Ports.NextUrl();
+        string[] command = [Binaries.Subject.FileName, .. Binaries.Subject.Prefix, .. new MemberArguments(scratch["data"], url, Ports.NextUrl()).Alone().Build()];
         using Process member = Tool.Start("sh", ["-c", "exec \"$@\" <&- >&- 2>&-", "sh", .. command]);
         using HttpClient client = new();
         try

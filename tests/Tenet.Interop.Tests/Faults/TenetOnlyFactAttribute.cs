@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Faults;
 
 /// <summary>A test of what Tenet does better than etcd; skipped if <c>TENET_INTEROP_SUBJECT=etcd</c>.</summary>

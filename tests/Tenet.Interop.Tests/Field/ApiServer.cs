@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Field;
 
 /// <summary>A kube-apiserver on this machine, and kubectl for it.</summary>

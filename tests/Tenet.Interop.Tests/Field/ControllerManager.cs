@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Field;
 
 /// <summary>A kube-controller-manager with the controllers that need no node. It listens on no port, and calls only the API server.</summary>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Field;
 
@@ -34,33 +33,27 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
 
     public Task StartAsync(string initialCluster, string archiveUrl, string state = "new")
     {
-        _program = site.Start(name, Binary with { Variables = Variables },
+        MemberArguments member = new(site[name], $"https://{_host.ListenAddress}:{_ports.Client}", $"https://{_host.ListenAddress}:{_ports.Peer}")
+        {
+            Name = name,
+            AdvertisedClientUrl = ClientUrl,
+            AdvertisedPeerUrl = PeerUrl,
+            MetricsUrl = $"http://{_host.ListenAddress}:{_ports.Metrics}",
+            InitialCluster = initialCluster,
+            ClusterState = state,
+            ClusterToken = "field",
+            ClientTls = MemberTls.Of(_server, site.IntermediateCa),
+            PeerTls = MemberTls.Of(_peer, site.IntermediateCa),
+        };
+        string[] flags =
         [
-            $"--name={name}",
-            $"--data-dir={site[name]}",
-            $"--listen-client-urls=https://{_host.ListenAddress}:{_ports.Client}",
-            $"--advertise-client-urls={ClientUrl}",
-            $"--listen-peer-urls=https://{_host.ListenAddress}:{_ports.Peer}",
-            $"--initial-advertise-peer-urls={PeerUrl}",
-            $"--listen-metrics-urls=http://{_host.ListenAddress}:{_ports.Metrics}",
-            $"--initial-cluster={initialCluster}",
-            $"--initial-cluster-state={state}",
-            "--initial-cluster-token=field",
-            "--client-cert-auth",
-            $"--cert-file={_server.CertFile}",
-            $"--key-file={_server.KeyFile}",
-            $"--trusted-ca-file={site.IntermediateCa}",
-            "--peer-client-cert-auth",
-            $"--peer-cert-file={_peer.CertFile}",
-            $"--peer-key-file={_peer.KeyFile}",
-            $"--peer-trusted-ca-file={site.IntermediateCa}",
-
             // A member forgets simple tokens when it restarts, as etcd does, and Patroni 3.0 does not log in again for a keep-alive.
             $"--auth-token=jwt,priv-key={tokenKeyFile},sign-method=RS256,ttl={(site.HasShortTokens ? "5s" : "1h")}",
             .. site.HasShortTokens ? (string[])["--client-cert-gateway-identity"] : [],
             $"--backup-url={archiveUrl}",
             "--backup-interval=1s",
-        ], _host);
+        ];
+        _program = site.Start(name, Binary with { Variables = Variables }, member.Build(flags), _host);
         return _program.ServesAsync(Site.WaitMax);
     }
 

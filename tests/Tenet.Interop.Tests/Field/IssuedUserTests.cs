@@ -36,7 +36,7 @@ public sealed class IssuedUserTests
         ApiServer server = new(site);
         await server.StartAsync([.. flags.Trim().Split('\n'), flag]);
         for (int i = 0; i < 6; i++)
-            await Processes.Tool.OutputAsync(ApiServer.Kubectl, [.. server.KubectlFlags, "create", "namespace", $"shop{i}"]);
+            await Tool.OutputAsync(ApiServer.Kubectl, [.. server.KubectlFlags, "create", "namespace", $"shop{i}"]);
         long revision = (long)JsonNode.Parse(await voter.ControlAsync("get", "/registry/namespaces/shop5", "-w", "json"))!["kvs"]![0]!["mod_revision"]!;
         await Eventually.TrueAsync(
             "it has compacted", async _ => (await voter.TryControlAsync("get", "any", $"--rev={revision}")).Errors.Contains("has been compacted", StringComparison.Ordinal));

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Field;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Field;
 

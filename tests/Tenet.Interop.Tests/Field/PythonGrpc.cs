@@ -1,5 +1,4 @@
 using System.Globalization;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Field;
 

@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Field;
 
 /// <summary>The cluster with all programs, and what happens to it. Each step ends when all programs work again.</summary>

@@ -109,7 +109,6 @@ internal sealed class Site : IAsyncDisposable
     public string SaveLogs()
     {
         const int Lines = 12;
-        const int LineLength = 400;
         string parent = Environment.GetEnvironmentVariable("TENET_CLUSTER_LOGS") ?? Path.GetTempPath();
         string directory = Directory.CreateDirectory(Path.Combine(parent, $"{Path.GetFileName(_scratch.Path)}-logs")).FullName;
         Dictionary<string, string> logs = _logs.GroupBy(static run => run.Name, static run => run.Read()).ToDictionary(static runs => runs.Key, string.Concat);
@@ -119,8 +118,7 @@ internal sealed class Site : IAsyncDisposable
         {
             File.WriteAllText(Path.Combine(directory, $"{name}.log"), log);
             text.Append("=== ").AppendLine(name);
-            foreach (string line in log.Split('\n').TakeLast(Lines))
-                text.AppendLine(line.Length > LineLength ? line[..LineLength] : line);
+            text.AppendLine(RunningProgram.LastLines(log, Lines));
         }
 
         return text.ToString();

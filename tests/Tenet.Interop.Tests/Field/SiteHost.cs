@@ -1,5 +1,4 @@
 using System.Net;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Field;

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Tenet.CommandLine;
 using Tenet.Ctl;
 using Tenet.Interop.Tests.Clusters;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Findings;
 

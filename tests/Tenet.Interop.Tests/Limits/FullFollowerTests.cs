@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Tenet.Interop.Tests.Clusters;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
 

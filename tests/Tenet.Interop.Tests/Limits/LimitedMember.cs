@@ -102,7 +102,7 @@ internal sealed class LimitedMember : IAsyncDisposable
         catch (Exception gone) when (gone is HttpRequestException or System.Net.Sockets.SocketException or TimeoutException)
         {
             await Server.KillAsync();
-            Assert.Fail($"{gone}\nThe member said:\n{string.Join('\n', Server.Log.Split('\n').TakeLast(30).Select(static line => line[..Math.Min(line.Length, 400)]))}");
+            Assert.Fail($"{gone}\nThe member said:\n{RunningProgram.LastLines(Server.Log, 30)}");
         }
     }
 

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Json;
 using Tenet.Rpc.Http;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Tenet.Interop.Tests.Wire;
 
 namespace Tenet.Interop.Tests.Processes;
@@ -8,16 +7,16 @@ internal sealed class ServerProcess : IAsyncDisposable
 {
     public const string PeerUrl = "http://127.0.0.1:23800";
     public const string ClientUrl = "http://127.0.0.1:23790";
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     private readonly RunningProgram _program;
 
-    private ServerProcess(string dataDirectory, int port, RunningProgram program)
+    private ServerProcess(ServerBinary binary, string dataDirectory, string[] flags)
     {
+        MemberArguments member = WithFixedIdentity(MemberArguments.OnFreePorts(dataDirectory));
         DataDirectory = dataDirectory;
-        Port = port;
-        _program = program;
-        Client = new EtcdClient(port);
+        Port = member.ClientPort;
+        _program = member.Start(binary, ["--bcrypt-cost", "4", .. flags]);
+        Client = new EtcdClient(Port);
     }
 
     public ServerBinary Binary => _program.Binary;
@@ -30,14 +29,16 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public int ProcessId => _program.Id;
 
-    public string Endpoint => $"127.0.0.1:{Port.ToString(CultureInfo.InvariantCulture)}";
+    public string Endpoint => $"127.0.0.1:{Port}";
 
     public string Log => _program.Log;
+
+    public static MemberArguments WithFixedIdentity(MemberArguments member) => (member with { AdvertisedClientUrl = ClientUrl, AdvertisedPeerUrl = PeerUrl }).Alone();
 
     /// <summary>Starts a server and waits until it serves.</summary>
     public static async Task<ServerProcess> StartAsync(ServerBinary binary, string dataDirectory, params string[] flags)
     {
-        ServerProcess server = Launch(binary, dataDirectory, flags);
+        ServerProcess server = new(binary, dataDirectory, flags);
         try
         {
             await server._program.ServesAsync();
@@ -53,8 +54,8 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <summary>Starts a server that is expected to give up, and waits for its end.</summary>
     public static async Task<ToolResult> StartAndFailAsync(ServerBinary binary, string dataDirectory, params string[] flags)
     {
-        await using ServerProcess server = Launch(binary, dataDirectory, flags);
-        Task first = await Task.WhenAny(server._program.Ready, server._program.Exit, Task.Delay(Limit));
+        await using ServerProcess server = new(binary, dataDirectory, flags);
+        Task first = await Task.WhenAny(server._program.Ready, server._program.Exit, Task.Delay(RunningProgram.Limit));
         Assert.False(first == server._program.Ready, $"{binary} started although it should not have:\n{server.Log}");
         Assert.True(server._program.HasExited, $"{binary} hangs; it said:\n{server.Log}");
         return new(await server._program.EndsAsync(), "", server.Log);
@@ -70,22 +71,5 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         Client.Dispose();
         await _program.DisposeAsync();
-    }
-
-    private static ServerProcess Launch(ServerBinary binary, string dataDirectory, string[] flags)
-    {
-        int port = Ports.Next();
-        string[] own =
-        [
-            "--data-dir", dataDirectory,
-            "--listen-client-urls", $"http://127.0.0.1:{port}",
-            "--advertise-client-urls", ClientUrl,
-            "--listen-peer-urls", $"http://127.0.0.1:{Ports.Next()}",
-            "--initial-advertise-peer-urls", PeerUrl,
-            "--initial-cluster", $"default={PeerUrl}",
-            "--bcrypt-cost", "4",
-        ];
-        // Given flags come last: the last occurrence of a flag wins.
-        return new(dataDirectory, port, RunningProgram.Start(binary, [.. own, .. flags]));
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 
 namespace Tenet.Interop.Tests.Proxy;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Tenet.Interop.Tests.Processes;
 
@@ -70,13 +69,9 @@ public sealed partial class ProxyProgramTests
         TestPair proxyPair = authority.Issue("proxy", "proxy", "127.0.0.1");
         TestPair nameless = authority.Issue("nameless", "");
         TestPair alice = authority.Issue("alice", "alice");
-        string url = $"https://127.0.0.1:{Ports.Next().ToString(CultureInfo.InvariantCulture)}";
-        await using RunningProgram etcd = RunningProgram.Start(Binaries.NewEtcd,
-        [
-            "--data-dir", scratch["data"], "--listen-client-urls", url, "--advertise-client-urls", url,
-            "--listen-peer-urls", $"http://127.0.0.1:{Ports.Next().ToString(CultureInfo.InvariantCulture)}",
-            "--cert-file", server.CertFile, "--key-file", server.KeyFile, "--trusted-ca-file", authority.File, "--client-cert-auth",
-        ]);
+        string url = Ports.NextUrl("https");
+        MemberArguments member = new(scratch["data"], url, Ports.NextUrl()) { ClientTls = MemberTls.Of(server, authority.File) };
+        await using RunningProgram etcd = member.Start(Binaries.NewEtcd);
         await etcd.ServesAsync();
         string[] towardsServers = ["--endpoints", url, "--cacert", authority.File, "--cert", nameless.CertFile, "--key", nameless.KeyFile];
         string[] towardsClients = ["--cert-file", proxyPair.CertFile, "--key-file", proxyPair.KeyFile, "--trusted-ca-file", authority.File];
@@ -131,12 +126,8 @@ public sealed partial class ProxyProgramTests
     public async Task The_proxy_finds_the_members_itself_and_logs_every_call_and_who_is_gone()
     {
         using Scratch scratch = new();
-        string url = $"http://127.0.0.1:{Ports.Next().ToString(CultureInfo.InvariantCulture)}";
-        await using RunningProgram etcd = RunningProgram.Start(Binaries.NewEtcd,
-        [
-            "--data-dir", scratch["data"], "--listen-client-urls", url, "--advertise-client-urls", url,
-            "--listen-peer-urls", $"http://127.0.0.1:{Ports.Next().ToString(CultureInfo.InvariantCulture)}",
-        ]);
+        string url = Ports.NextUrl();
+        await using RunningProgram etcd = new MemberArguments(scratch["data"], url, Ports.NextUrl()).Start(Binaries.NewEtcd);
         await etcd.ServesAsync();
         // The proxy's initial endpoint goes away; the URLs that the members advertise stay.
         await using ProxyProgram gateway = await ProxyProgram.StartAsync(Binaries.Subject, "gateway", "--endpoints", url);

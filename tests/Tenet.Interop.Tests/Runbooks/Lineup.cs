@@ -1,5 +1,4 @@
 using Tenet.Interop.Tests.Clusters;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Runbooks;

@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Setup;
 
 /// <summary>A certificate and its key, as whoever has a copy would use them.</summary>

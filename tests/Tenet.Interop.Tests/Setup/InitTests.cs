@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Setup;
 

@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Setup;
 

@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Setup;
 
 /// <summary>docs/operations/machines.md. A port takes the place of an address.</summary>

@@ -14,11 +14,7 @@ public sealed class BareSystemTests : IDisposable
 
     private string Url => $"http://localhost:{_port}";
 
-    private string[] Member =>
-    [
-        "tenet", "--data-dir=/data/member", $"--listen-client-urls={Url}", $"--advertise-client-urls={Url}", $"--listen-peer-urls=http://127.0.0.1:{Ports.Next()}",
-        "--initial-advertise-peer-urls=http://localhost:2380", "--initial-cluster=default=http://localhost:2380", "--bcrypt-cost=4",
-    ];
+    private string[] Member => ["tenet", .. new MemberArguments("/data/member", Url, Ports.NextUrl()) { AdvertisedPeerUrl = "http://localhost:2380" }.Alone().Build("--bcrypt-cost=4")];
 
     public void Dispose() => _scratch.Dispose();
 

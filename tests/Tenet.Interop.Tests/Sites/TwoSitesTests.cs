@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Tenet.Interop.Tests.Clusters;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Setup;
 using Tenet.Interop.Tests.Shipped.Runtime;
 using Xunit.Abstractions;

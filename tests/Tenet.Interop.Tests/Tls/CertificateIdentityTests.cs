@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -36,15 +35,10 @@ public sealed partial class CertificateIdentityTests
     private static async Task<List<string>> AnswersAsync(
         ServerBinary binary, Scratch scratch, string name, TestAuthority authority, TestPair pair, Dictionary<string, TestPair> callers)
     {
-        string url = $"https://127.0.0.1:{Port()}";
-        string metrics = $"https://127.0.0.1:{Port()}";
-        string peer = $"http://127.0.0.1:{Port()}";
-        await using RunningProgram server = RunningProgram.Start(binary,
-        [
-            "--data-dir", scratch[name], "--listen-client-urls", url, "--advertise-client-urls", url, "--listen-metrics-urls", metrics, "--listen-peer-urls", peer,
-            "--initial-advertise-peer-urls", peer, "--initial-cluster", $"default={peer}", "--cert-file", pair.CertFile, "--key-file", pair.KeyFile,
-            "--trusted-ca-file", authority.File, "--client-cert-auth", "--host-whitelist", "known.example",
-        ]);
+        string url = Ports.NextUrl("https");
+        string metrics = Ports.NextUrl("https");
+        MemberArguments member = new(scratch[name], url, Ports.NextUrl()) { MetricsUrl = metrics, ClientTls = MemberTls.Of(pair, authority.File) };
+        await using RunningProgram server = member.Alone().Start(binary, "--host-whitelist", "known.example");
         await server.ServesAsync();
         List<string> answers = [];
         async Task CtlAsync(string caller, params string[] arguments)
@@ -138,6 +132,4 @@ public sealed partial class CertificateIdentityTests
     /// <summary>What comes from the peer URL, and how many elections there were.</summary>
     [GeneratedRegex("\"(cluster_id|member_id|raft_term)\": ?\"\\d+\"")]
     private static partial Regex Identity();
-
-    private static string Port() => Ports.Next().ToString(CultureInfo.InvariantCulture);
 }

@@ -90,13 +90,8 @@ public sealed class CertificateTableTests : IDisposable
 
     private RunningProgram StartMember(ServerBinary binary, int port, TestPair pair)
     {
-        (string url, string peer) = ($"https://127.0.0.1:{port}", $"http://127.0.0.1:{Ports.Next()}");
-        return RunningProgram.Start(binary,
-        [
-            "--data-dir", _scratch[$"data{port}"], "--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-            "--initial-cluster", $"default={peer}", "--cert-file", pair.CertFile, "--key-file", pair.KeyFile, "--trusted-ca-file", TrustedFile, "--client-cert-auth",
-            "--enable-grpc-gateway=false",
-        ]);
+        MemberArguments member = new(_scratch[$"data{port}"], $"https://127.0.0.1:{port}", Ports.NextUrl()) { ClientTls = MemberTls.Of(pair, TrustedFile) };
+        return member.Alone().Start(binary, "--enable-grpc-gateway=false");
     }
 
     /// <summary>Shows the certificates to one client, which is cancelled as soon as it has decided.</summary>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Tls;
@@ -74,19 +73,9 @@ public sealed class TlsTests
 
         public TlsCluster(Scratch scratch, IReadOnlyList<ServerBinary> programs, string[] tls)
         {
-            string[] peerUrls = [.. programs.Select(static _ => $"https://127.0.0.1:{Ports.Next().ToString(CultureInfo.InvariantCulture)}")];
-            string founders = string.Join(',', peerUrls.Select(static (url, i) => $"m{i}={url}"));
+            MemberArguments[] founders = MemberArguments.Founders(programs.Count, scratch.Path, "https");
             for (int i = 0; i < programs.Count; i++)
-            {
-                string clientUrl = $"https://127.0.0.1:{Ports.Next().ToString(CultureInfo.InvariantCulture)}";
-                _members.Add((
-                    RunningProgram.Start(programs[i],
-                    [
-                        "--name", $"m{i}", "--data-dir", scratch[$"data{i}"], "--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl,
-                        "--listen-peer-urls", peerUrls[i], "--initial-advertise-peer-urls", peerUrls[i], "--initial-cluster", founders, .. tls,
-                    ]),
-                    clientUrl));
-            }
+                _members.Add((founders[i].Start(programs[i], tls), founders[i].ClientUrl));
         }
 
         public async Task ServesAsync()

@@ -29,14 +29,11 @@ public sealed class TrustFileTests : IDisposable
     [InteropFact]
     public async Task A_revoked_peer_is_cut_off_in_both_directions_and_returns_with_a_new_certificate()
     {
-        string[] peers = [Url(), Url(), Url()];
-        string[] clients = [Url(), Url(), Url()];
+        MemberArguments[] members = MemberArguments.Founders(3, _scratch.Path, "https");
+        string[] clients = [.. members.Select(static member => member.ClientUrl)];
         TestPair[] pairs = [.. Enumerable.Range(0, 3).Select(i => _authority.Issue($"m{i}", $"m{i}", "127.0.0.1"))];
-        RunningProgram Start(int i) => RunningProgram.Start(Binaries.Subject,
-        [
-            .. Serving(clients[i], $"m{i}", peers[i]), "--initial-advertise-peer-urls", peers[i], "--initial-cluster", string.Join(',', peers.Select(static (url, n) => $"m{n}={url}")),
-            "--peer-cert-file", pairs[i].CertFile, "--peer-key-file", pairs[i].KeyFile, "--peer-trusted-ca-file", _authority.File, "--peer-crl-file", _authority.Revoke($"m{i}.crl"),
-        ]);
+        RunningProgram Start(int i) => (members[i] with { ClientTls = MemberTls.Of(_server), PeerTls = MemberTls.Of(pairs[i]) })
+            .Start(Binaries.Subject, "--peer-trusted-ca-file", _authority.File, "--peer-crl-file", _authority.Revoke($"m{i}.crl"));
         await using RunningProgram first = Start(0), second = Start(1), third = Start(2);
         await Task.WhenAll(first.ServesAsync(), second.ServesAsync(), third.ServesAsync());
         await AnswersAsync(clients[2], "OK\n", "put", "a", "before");
@@ -120,11 +117,7 @@ public sealed class TrustFileTests : IDisposable
 
     private static string Url() => $"https://127.0.0.1:{Ports.Next()}";
 
-    private string[] Serving(string url, string name = "default", string? peerUrl = null) =>
-    [
-        "--name", name, "--data-dir", _scratch[name + ".data"], "--listen-client-urls", url, "--advertise-client-urls", url,
-        "--listen-peer-urls", peerUrl ?? $"http://127.0.0.1:{Ports.Next()}", "--cert-file", _server.CertFile, "--key-file", _server.KeyFile,
-    ];
+    private string[] Serving(string url) => new MemberArguments(_scratch["default.data"], url, Ports.NextUrl()) { Name = "default", ClientTls = MemberTls.Of(_server) }.Build();
 
     private Task AnswersAsync(string url, string output, params string[] words) => Eventually.TrueAsync($"{url} answers {string.Join(' ', words)}", async complaint =>
     {

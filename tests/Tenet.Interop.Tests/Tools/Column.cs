@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Tools;
 
 /// <summary>One way in which a scene is played: whose tools, against whose server.</summary>

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Tools;
 

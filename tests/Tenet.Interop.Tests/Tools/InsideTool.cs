@@ -1,7 +1,6 @@
 using System.Text;
 using Tenet.CommandLine;
 using Tenet.Ctl;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Tools;
 

@@ -90,28 +90,26 @@ internal sealed class Deployment : IAsyncDisposable
         _token = (string)(await CallAsync("authenticate", new { name = "root", password = "secret" }))["token"]!;
     }
 
-    private string[] MemberFlags() =>
-    [
-        "--data-dir", _scratch["data"], "--bcrypt-cost", "4", "--console", "write",
-        "--listen-client-urls", Url(Listener.Clients), "--advertise-client-urls", ServerProcess.ClientUrl,
-        "--listen-metrics-urls", Url(Listener.Metrics), "--listen-peer-urls", Url(Listener.Peers),
-        "--initial-advertise-peer-urls", ServerProcess.PeerUrl, "--initial-cluster", $"default={ServerProcess.PeerUrl}",
-        .. ServerFlags("--"), .. ServerFlags("--peer-"),
-        .. _transport == Transport.ClientCertificates ? ["--client-cert-auth", "--peer-client-cert-auth"] : Array.Empty<string>(),
-    ];
+    private string[] MemberFlags()
+    {
+        string? caFile = _transport == Transport.ClientCertificates ? _authority.File : null;
+        MemberTls? tls = HasTls(_transport) ? MemberTls.Of(_server, caFile) : null;
+        MemberArguments member = new(_scratch["data"], Url(Listener.Clients), Url(Listener.Peers)) { MetricsUrl = Url(Listener.Metrics), ClientTls = tls, PeerTls = tls };
+        return ServerProcess.WithFixedIdentity(member).Build("--bcrypt-cost", "4", "--console", "write");
+    }
 
     private string[] ProxyFlags() =>
     [
         "grpc-proxy", "start", "--listen-addr", Address(Listener.GrpcProxy), "--endpoints", Url(Listener.Clients), "--data-dir", _scratch["proxy"],
-        .. ServerFlags("--"), .. ClientFlags(),
+        .. ServerFlags(), .. ClientFlags(),
     ];
 
-    private string[] ServerFlags(string prefix)
+    private string[] ServerFlags()
     {
         if (!HasTls(_transport))
             return [];
-        string[] pair = [prefix + "cert-file", _server.CertFile, prefix + "key-file", _server.KeyFile];
-        return _transport == Transport.ClientCertificates ? [.. pair, prefix + "trusted-ca-file", _authority.File] : pair;
+        string[] pair = ["--cert-file", _server.CertFile, "--key-file", _server.KeyFile];
+        return _transport == Transport.ClientCertificates ? [.. pair, "--trusted-ca-file", _authority.File] : pair;
     }
 
     private string[] ClientFlags()

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Xml.Linq;
+using Tenet.TestSupport.Processes;
 
 namespace Tenet.Samples.Tests.Packages;
 
@@ -145,12 +146,9 @@ public sealed class PackageFeed : IAsyncLifetime
     /// <summary>Starts a member as the documents say, and waits until it serves.</summary>
     private async Task<string> StartMemberAsync(string name)
     {
-        string clients = $"http://127.0.0.1:{Ports.Next()}";
-        string peers = $"http://127.0.0.1:{Ports.Next()}";
-        Process member = Command.Start(
-            _directory.Path, "dotnet", "dnx", "tenet", "--prerelease", "--source", "./release/packages", "--yes", "--", "--data-dir", name, "--log-outputs", $"{name}.log", "--listen-client-urls", clients,
-            "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", $"default={peers}");
-        _members.Add(member);
+        string clients = Ports.NextUrl();
+        string[] flags = new MemberArguments(name, clients, Ports.NextUrl()).Alone().Build("--log-outputs", $"{name}.log");
+        _members.Add(Command.Start(_directory.Path, "dotnet", ["dnx", "tenet", "--prerelease", "--source", "./release/packages", "--yes", "--", .. flags]));
         using HttpClient http = new();
         await Eventually.TrueAsync("a member serves", async _ => (await http.GetAsync($"{clients}/readyz")).IsSuccessStatusCode, TimeSpan.FromMinutes(1));
         return clients;

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Shipped.Helm;

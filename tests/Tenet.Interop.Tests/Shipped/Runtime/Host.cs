@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Shipped.Runtime;
 
 /// <summary>The machine that runs the tests: its commands, and what the scripts in eng have installed.</summary>

@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Processes;
-
 namespace Tenet.Interop.Tests.Shipped.Runtime;
 
 /// <summary>Debian, booted with systemd in a container. It has a release in /release, and the package of Debian's etcd in /opt.</summary>

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace Tenet.Interop.Tests.Processes;
+namespace Tenet.TestSupport.Processes;
 
 internal sealed record ToolResult(int ExitCode, string Output, string Errors);
 
@@ -53,11 +53,20 @@ internal static class Tool
         // Variables of the machine must not configure the servers and tools under test.
         foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("ETCD", StringComparison.Ordinal) || name.StartsWith("AWS_", StringComparison.Ordinal)).ToList())
             start.Environment.Remove(name);
-        foreach ((string name, string value) in environment ?? new Dictionary<string, string>())
-            start.Environment[name] = value;
-        return Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
+        return Start(start, environment);
     }
 
-    /// <summary>Sends a signal by name.</summary>
+    /// <summary>Starts a program with the streams and all variables of this process.</summary>
+    public static Process StartAttached(ServerBinary binary, IEnumerable<string> arguments, bool readsOutput = false) =>
+        Start(new ProcessStartInfo(binary.FileName, [.. binary.Prefix, .. arguments]) { RedirectStandardOutput = readsOutput }, binary.Variables);
+
+    /// <summary>Sends a signal by name, with the shell's own kill: a minimal system has no program of that name.</summary>
     public static async Task SignalAsync(int processId, string signal) => await RunAsync("sh", ["-c", $"kill -{signal} {processId}"]);
+
+    private static Process Start(ProcessStartInfo start, IReadOnlyDictionary<string, string>? environment)
+    {
+        foreach ((string name, string value) in environment ?? new Dictionary<string, string>())
+            start.Environment[name] = value;
+        return Process.Start(start) ?? throw new InvalidOperationException($"{start.FileName} did not start");
+    }
 }

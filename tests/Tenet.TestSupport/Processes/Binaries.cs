@@ -1,5 +1,4 @@
-
-namespace Tenet.Interop.Tests.Processes;
+namespace Tenet.TestSupport.Processes;
 
 /// <summary>Where the programs lie that these tests start.</summary>
 internal static class Binaries
@@ -65,11 +64,4 @@ internal sealed record ServerBinary(string Name, string Path, string FileName, s
     public string Beside(string tool) => System.IO.Path.Combine(System.IO.Path.GetDirectoryName(Path)!, tool);
 
     public override string ToString() => Name;
-}
-
-/// <summary>A test that needs real etcd beside Tenet.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class InteropFactAttribute : FactAttribute
-{
-    public InteropFactAttribute() => Skip = Binaries.Missing();
 }

@@ -1,34 +1,37 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace Tenet.Interop.Tests.Processes;
+namespace Tenet.TestSupport.Processes;
 
 /// <summary>A program that runs: what it says, the moment at which it says that it serves, and its end.</summary>
-internal sealed class RunningProgram : IAsyncDisposable
+internal sealed class RunningProgram : IAsyncDisposable, IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     /// <summary>What members, gRPC proxies and gateways say when they serve.</summary>
     private static readonly string[] Serving = ["ready to serve client requests", "started gRPC proxy", "ready to proxy client requests"];
 
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly Process _process;
+    private readonly string? _logFile;
     private readonly StringBuilder _log = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _reading;
-    private readonly Task _exit;
-    private bool _paused;
 
-    private RunningProgram(ServerBinary binary, Process process)
+    private RunningProgram(ServerBinary binary, Process process, string? logFile = null)
     {
         Binary = binary;
         _process = process;
-        _reading = Task.WhenAll(ReadAsync(process.StandardError), ReadAsync(process.StandardOutput));
-        _exit = process.WaitForExitAsync();
+        _logFile = logFile;
+        _reading = process.StartInfo.RedirectStandardError ? Task.WhenAll(ReadAsync(process.StandardError), ReadAsync(process.StandardOutput)) : Task.CompletedTask;
+        Exit = process.WaitForExitAsync();
     }
 
     public ServerBinary Binary { get; }
 
     public int Id => _process.Id;
+
+    public TimeSpan Age => Stopwatch.GetElapsedTime(_startedAt);
 
     public bool HasExited => Exit.IsCompleted;
 
@@ -39,12 +42,14 @@ internal sealed class RunningProgram : IAsyncDisposable
     public Task Ready => _ready.Task;
 
     /// <summary>Completes when the program has ended.</summary>
-    public Task Exit => _exit;
+    public Task Exit { get; }
 
     public string Log
     {
         get
         {
+            if (File.Exists(_logFile))
+                return File.ReadAllText(_logFile);
             lock (_log)
                 return _log.ToString();
         }
@@ -52,17 +57,11 @@ internal sealed class RunningProgram : IAsyncDisposable
 
     public static RunningProgram Start(ServerBinary binary, IEnumerable<string> flags) => new(binary, Tool.Start(binary.FileName, [.. binary.Prefix, .. flags], binary.Variables));
 
-    /// <summary>Waits until the program serves. It fails if the program ends or takes too long.</summary>
-    /// <param name="more">Time that it may take besides.</param>
-    public async Task ServesAsync(TimeSpan more = default)
-    {
-        if (await Task.WhenAny(Ready, Exit, Task.Delay(Limit + more)) == Ready)
-            return;
-        string what = HasExited ? $"ended with exit code {_process.ExitCode}" : "did not get ready";
-        if (!HasExited)
-            await KillAsync();
-        throw new InvalidOperationException($"{Binary} {what}; it said:\n{Log}");
-    }
+    /// <summary>Starts it with the streams and all variables of this process, which then spends no time on reading. Its log is the file that its flags name, if any.</summary>
+    public static RunningProgram StartAttached(ServerBinary binary, IEnumerable<string> flags, string? logFile = null) => new(binary, Tool.StartAttached(binary, flags), logFile);
+
+    /// <summary>The end of a log, short enough for the message of a failure.</summary>
+    public static string LastLines(string log, int count) => string.Join('\n', log.Split('\n').TakeLast(count).Select(static line => line[..Math.Min(line.Length, 400)]));
 
     /// <summary>Waits until the program ends by itself; its exit code.</summary>
     public async Task<int> EndsAsync()
@@ -79,6 +78,9 @@ internal sealed class RunningProgram : IAsyncDisposable
         return await EndsAsync();
     }
 
+    /// <summary>kill -9; returns at once.</summary>
+    public void Kill() => _process.Kill();
+
     /// <summary>kill -9.</summary>
     public async Task KillAsync()
     {
@@ -90,17 +92,25 @@ internal sealed class RunningProgram : IAsyncDisposable
     /// <summary>SIGSTOP: the program stands still, its connections stay open.</summary>
     public async Task PauseAsync()
     {
-        _paused = true;
+        IsPaused = true;
         await Tool.SignalAsync(Id, "STOP");
     }
 
     public async Task ResumeAsync()
     {
         await Tool.SignalAsync(Id, "CONT");
-        _paused = false;
+        IsPaused = false;
     }
 
-    public bool IsPaused => _paused;
+    public bool IsPaused { get; private set; }
+
+    public void Dispose()
+    {
+        if (!Exit.IsCompleted)
+            _process.Kill();
+        Exit.Wait();
+        _process.Dispose();
+    }
 
     public async ValueTask DisposeAsync()
     {
