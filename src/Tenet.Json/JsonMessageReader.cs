@@ -46,15 +46,6 @@ internal sealed class JsonMessageReader(MessageShape root, WireBuffer output)
         Scalar,
     }
 
-    /// <summary>Reads a whole value that <see cref="JsonScanner"/> has accepted.</summary>
-    /// <exception cref="JsonRefusedException">It is not the JSON form of such a message.</exception>
-    public static void Read(ReadOnlySpan<byte> json, MessageShape shape, WireBuffer output)
-    {
-        JsonMessageReader reader = new(shape, output);
-        reader.Feed(json);
-        reader.End();
-    }
-
     /// <summary>Checks and reads the next piece of text.</summary>
     /// <param name="scanner">Has seen the pieces before.</param>
     /// <param name="text">The piece.</param>

@@ -11,9 +11,6 @@ internal sealed class TermRuns
     /// <summary>The index of the last entry; 0 if there is none.</summary>
     public ulong Last { get; private set; }
 
-    /// <summary>The term of the last entry; 0 if there is none.</summary>
-    public ulong LastTerm => _runs.Count == 0 ? 0 : _runs[^1].Term;
-
     /// <summary>The term of the entry at an index; null if there is none.</summary>
     public ulong? At(ulong index)
     {

@@ -21,15 +21,6 @@ internal sealed class MemberSet : IReadOnlyList<ulong>, IEquatable<MemberSet>
     /// <inheritdoc/>
     public ulong this[int position] => _ascending[position];
 
-    /// <summary>A set of these ids.</summary>
-    public static MemberSet Of(params ReadOnlySpan<ulong> ids)
-    {
-        MemberSet set = Empty;
-        foreach (ulong id in ids)
-            set = set.With(id);
-        return set;
-    }
-
     /// <summary>Whether the id is a member.</summary>
     public bool Contains(ulong id) => Array.BinarySearch(_ascending, id) >= 0;
 

@@ -18,9 +18,6 @@ internal sealed class MethodMetrics
         _seconds = metrics.Seconds?.With(type, service, method);
     }
 
-    /// <summary>How many calls have begun and not ended.</summary>
-    public double Open => Started.Value - _handled.Sum(code => code.Value);
-
     private Counter Started { get; }
 
     public Counter Received { get; }

@@ -42,7 +42,7 @@ internal static class QuorumCommands
         };
     }
 
-    private static MemberSet Ids(Argument? argument) => MemberSet.Of([.. (argument?.Values ?? []).Select(Argument.Parse)]);
+    private static MemberSet Ids(Argument? argument) => (argument?.Values ?? []).Select(Argument.Parse).Aggregate(MemberSet.Empty, static (set, id) => set.With(id));
 
     private static string Committed(MemberSet described, JointVoters voters, SortedDictionary<ulong, string> known)
     {

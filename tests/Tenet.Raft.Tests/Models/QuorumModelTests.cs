@@ -17,7 +17,7 @@ public sealed class QuorumModelTests
             Dictionary<ulong, ulong> acknowledged = new();
             foreach (ulong id in incoming.Concat(outgoing).Where(_ => _random.Chance(0.8)))
                 acknowledged[id] = (ulong)_random.Next(6);
-            JointVoters voters = new(MemberSet.Of(incoming), MemberSet.Of(outgoing));
+            JointVoters voters = new(SetOf(incoming), SetOf(outgoing));
 
             ulong expected = incoming.Length + outgoing.Length == 0 ? ulong.MaxValue : 0;
             for (ulong index = 1; index < 7 && expected != ulong.MaxValue; index++)
@@ -48,7 +48,7 @@ public sealed class QuorumModelTests
                 && HasMajority(outgoing, id => votes.GetValueOrDefault(id, rest));
 
             VoteResult expected = CanEnd(rest: false) ? VoteResult.Won : CanEnd(rest: true) ? VoteResult.Pending : VoteResult.Lost;
-            JointVoters voters = new(MemberSet.Of(incoming), MemberSet.Of(outgoing));
+            JointVoters voters = new(SetOf(incoming), SetOf(outgoing));
             Assert.Equal(expected, voters.Vote(new Ballots(votes)));
         }
     }
@@ -74,11 +74,13 @@ public sealed class QuorumModelTests
 
             Assert.Equal(model, set);
             Assert.Equal(model.Contains(id), set.Contains(id));
-            MemberSet other = MemberSet.Of(Ids());
+            MemberSet other = SetOf(Ids());
             Assert.Equal(model.Union(other).Order(), set.Union(other));
             Assert.Equal(model.Except(other).Count() + other.Except(model).Count(), set.Difference(other));
         }
     }
+
+    private static MemberSet SetOf(ulong[] ids) => ids.Aggregate(MemberSet.Empty, static (set, id) => set.With(id));
 
     private ulong[] Ids()
     {
