@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 using YamlDotNet.RepresentationModel;
 
 namespace Tenet.Extensions.Configuration;
@@ -53,6 +54,7 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
 
     private static IEnumerable<(string Name, string? Value)> Yaml(string value)
     {
+        CheckShape(new Parser(new StringReader(value)));
         YamlStream stream = [];
         stream.Load(new StringReader(value));
         int nodes = 0;
@@ -76,6 +78,41 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
         // Aliases can refer to themselves, or multiply a short text.
         YamlNode Counted(YamlNode node, int depth) =>
             depth <= YamlDepthMax && ++nodes <= YamlNodesMax ? node : throw new FormatException($"it has more than {YamlDepthMax} levels or {YamlNodesMax} nodes");
+    }
+
+    /// <summary>The loader recurses for each level, and through all aliases in a key. A stack overflow would end the application, so this comes first.</summary>
+    private static void CheckShape(Parser events)
+    {
+        Dictionary<AnchorName, bool> isText = [];
+        events.Consume<StreamStart>();
+        while (events.TryConsume<DocumentStart>(out _))
+        {
+            isText.Clear();
+            Pass(depth: 0);
+            events.Consume<DocumentEnd>();
+        }
+
+        // Passes one node, and says whether it is a text.
+        bool Pass(int depth)
+        {
+            if (depth > YamlDepthMax)
+                throw new FormatException($"it has more than {YamlDepthMax} levels");
+            if (events.TryConsume<AnchorAlias>(out AnchorAlias? alias))
+                return isText.GetValueOrDefault(alias.Value);
+            NodeEvent node = events.Consume<NodeEvent>();
+            if (!node.Anchor.IsEmpty)
+                isText[node.Anchor] = node is Scalar;
+            while (node is SequenceStart && !events.TryConsume<SequenceEnd>(out _))
+                Pass(depth + 1);
+            while (node is MappingStart && !events.TryConsume<MappingEnd>(out _))
+            {
+                if (!Pass(depth + 1))
+                    throw new FormatException("a key is a list or a mapping; a text that begins with { or [ needs quotes");
+                Pass(depth + 1);
+            }
+
+            return node is Scalar;
+        }
     }
 
     private static bool IsMerge(YamlNode key) => key is YamlScalarNode { Style: ScalarStyle.Plain, Value: "<<" };
