@@ -44,7 +44,9 @@ internal sealed class SampleRing
                     Array.Resize(ref values, _names.Count);
                 }
 
-                values[at] += value;
+                // JSON has neither NaN nor infinity, and one such sample would spoil the charts for an hour.
+                if (double.IsFinite(values[at] + value))
+                    values[at] += value;
             }
 
             if (_samples.Count == Count)
@@ -98,6 +100,7 @@ internal sealed class SampleRing
         if (at < 0)
             return family;
         ReadOnlySpan<byte> value = series[(at + label.Length)..];
-        return $"{family} {Encoding.UTF8.GetString(value[..value.IndexOf((byte)'"')])}";
+        int end = value.IndexOf((byte)'"');
+        return end < 0 ? null : $"{family} {Encoding.UTF8.GetString(value[..end])}";
     }
 }

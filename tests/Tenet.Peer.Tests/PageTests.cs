@@ -208,6 +208,7 @@ public sealed class PageTests : IAsyncLifetime
             (200, "{\"header\":{\"revision\":132},\"hash\":2331868686,\"compact_revision\":-1}"),
             await SendAsync(Request("GET", "/members/hashkv", body: "{\"revision\":0}"u8.ToArray())));
         Assert.Equal((400, "error unmarshalling request\n"), await SendAsync(Request("GET", "/members/hashkv", body: "{"u8.ToArray())));
+        Assert.Equal((400, "error unmarshalling request\n"), await SendAsync(Request("GET", "/members/hashkv", body: """{"\ud83d":0}"""u8.ToArray())));
         Assert.Equal((400, "mvcc: required revision has been compacted\n"), await SendAsync(Request("GET", "/members/hashkv", body: "{\"revision\":1}"u8.ToArray())));
         Assert.Equal((400, "mvcc: required revision is a future revision\n"), await SendAsync(Request("GET", "/members/hashkv", body: "{\"revision\":9}"u8.ToArray())));
         Assert.Equal((412, "cluster ID mismatch\n"), await SendAsync(Request("GET", "/members/hashkv", cluster: "1", body: "{\"revision\":0}"u8.ToArray())));

@@ -46,6 +46,10 @@ internal sealed class YamlReader
             // The parser throws this for text after the end of the document.
             throw new YamlException(parser.Current?.End ?? Mark.Empty, Mark.Empty, "unexpected text after the end of the document", problem);
         }
+        catch (ArgumentException)
+        {
+            throw new YamlException(parser.Current?.End ?? Mark.Empty, Mark.Empty, "an escape or a tag is not valid");
+        }
     }
 
     private YamlNode ReadNode()

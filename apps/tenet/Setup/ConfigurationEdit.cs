@@ -20,9 +20,9 @@ internal static class ConfigurationEdit
     /// <exception cref="IOException">The file has a form that only a person can edit.</exception>
     public static string Set(string path, string text, string name, string value)
     {
+        FlagValues before = Read(path, text);
         string written = ConfigurationWriter.ValueOf(name, value);
         string edited = Find(text, name) is var (start, end) ? $"{text[..start]}: {written}{text[end..]}" : Appended(text, $"{name}: {written}");
-        FlagValues before = Read(path, text);
         string Wanted(Flag flag) => flag.Name == name ? Effective(name, value) : before.Text(flag.Name);
         try
         {
@@ -52,8 +52,8 @@ internal static class ConfigurationEdit
     {
         Parser parser = new(new StringReader(text));
         parser.Consume<StreamStart>();
-        parser.Consume<DocumentStart>();
-        parser.Consume<MappingStart>();
+        if (!parser.TryConsume<DocumentStart>(out _) || !parser.TryConsume<MappingStart>(out _))
+            return null;
         (int, int)? found = null;
         while (parser.TryConsume<Scalar>(out Scalar? key))
         {

@@ -50,7 +50,7 @@ internal sealed record ObjectHeader
     {
         Chain = json.TryGetProperty("chain", out JsonElement chain) ? new ChainHash(json.GetProperty("origin").GetUInt64(), Digest(chain)) : null,
         After = json.TryGetProperty("after", out JsonElement after) ? PointJson.Read(after) : null,
-        Previous = json.TryGetProperty("previous", out JsonElement previous) ? new ArchiveLink(previous.GetString()!, Digest(json.GetProperty("sha256"))) : null,
+        Previous = json.TryGetProperty("previous", out JsonElement previous) ? new ArchiveLink(PointJson.ReadName(previous), Digest(json.GetProperty("sha256"))) : null,
         Untimed = json.TryGetProperty("untimed", out JsonElement untimed) ? [.. untimed.EnumerateArray().Select(ReadRange)] : [],
         IsMerged = json.TryGetProperty("merged", out JsonElement merged) && merged.GetBoolean(),
     };

@@ -17,6 +17,8 @@ internal static class PointJson
     public static ArchivePoint Read(JsonElement json) =>
         new(json.GetProperty("index").GetUInt64(), json.GetProperty("revision").GetInt64(), DateTimeOffset.FromUnixTimeMilliseconds(json.GetProperty("time").GetInt64()));
 
+    public static string ReadName(JsonElement json) => json.GetString() ?? throw new FormatException("a name is null");
+
     /// <summary>True for the exceptions with which reading JSON says that it is malformed.</summary>
     public static bool IsMalformed(Exception failure) =>
         failure is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentOutOfRangeException;

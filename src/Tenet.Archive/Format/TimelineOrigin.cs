@@ -36,9 +36,9 @@ internal sealed record TimelineOrigin(string Cluster, string Parent, string Root
             using JsonDocument document = JsonDocument.Parse(text);
             JsonElement json = document.RootElement;
             return new TimelineOrigin(
-                json.GetProperty("cluster").GetString()!,
-                json.GetProperty("parent").GetString()!,
-                json.GetProperty("root").GetString()!,
+                PointJson.ReadName(json.GetProperty("cluster")),
+                PointJson.ReadName(json.GetProperty("parent")),
+                PointJson.ReadName(json.GetProperty("root")),
                 PointJson.Read(json.GetProperty("fork")),
                 json.GetProperty("bump").GetUInt64(),
                 DateTimeOffset.FromUnixTimeMilliseconds(json.GetProperty("restored").GetInt64()))

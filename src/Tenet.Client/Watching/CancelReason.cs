@@ -12,7 +12,7 @@ internal static class CancelReason
     public static CallException Parse(string text)
     {
         int middle = text.IndexOf(Middle, StringComparison.Ordinal);
-        if (!text.StartsWith(Start, StringComparison.Ordinal) || middle < 0)
+        if (!text.StartsWith(Start, StringComparison.Ordinal) || middle < Start.Length)
             return new CallException(StatusCode.Unknown, text.Length > 0 ? text : "the watch was canceled by the server");
         string name = text[Start.Length..middle];
         StatusCode code = name == "Canceled" ? StatusCode.Cancelled : Enum.TryParse(name, out StatusCode known) ? known : StatusCode.Unknown;

@@ -74,9 +74,23 @@ internal readonly struct PageRequest(JsonElement fields)
     {
         Utf8JsonReader reader = new(text.Span);
         int tokens = 0;
-        while (reader.Read())
-            tokens++;
+        for (; reader.Read(); tokens++)
+            CheckEscapes(ref reader);
         return tokens <= TokensMax ? JsonDocument.Parse(text) : throw new FormatException(TooLarge);
+    }
+
+    /// <summary>Half of a surrogate pair is valid JSON, but every search among the fields could fail at it.</summary>
+    private static void CheckEscapes(ref Utf8JsonReader reader)
+    {
+        try
+        {
+            if (reader.ValueIsEscaped)
+                reader.GetString();
+        }
+        catch (InvalidOperationException)
+        {
+            throw new FormatException("the request has a text that is not valid Unicode");
+        }
     }
 
     private JsonElement? Find(string name)

@@ -37,7 +37,7 @@ internal sealed record LogRotation(long MaxBytes, int MaxAgeDays, int MaxBackups
                 Switch(document.RootElement, "localtime"),
                 Switch(document.RootElement, "compress"));
         }
-        catch (JsonException malformed)
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {
             bool ends = malformed.Message.Contains("end of data", StringComparison.Ordinal) || malformed.Message.Contains("does not contain any JSON", StringComparison.Ordinal);
             throw new FlagsRefusedException($"improperly formatted log rotation config: {(ends || text.Trim().Length < 2 ? "unexpected end of JSON input" : malformed.Message)}");

@@ -143,7 +143,7 @@ internal static class FlagOptions
             WarningUnaryRequestDuration = OrDefault(flags.Duration("warning-unary-request-duration"), defaults.WarningUnaryRequestDuration),
             ClientCertAuth = flags.Switch("client-cert-auth"),
             AuthToken = flags.Text("auth-token"),
-            AuthTokenTtl = TimeSpan.FromSeconds(flags.Unsigned("auth-token-ttl")),
+            AuthTokenTtl = TimeSpan.FromSeconds(Bounded(flags.Unsigned("auth-token-ttl"))),
             BcryptCost = Bounded(flags.Unsigned("bcrypt-cost")),
             BootstrapDefragThresholdMegabytes = Bounded(flags.Unsigned("bootstrap-defrag-threshold-megabytes")),
             MemoryLock = flags.Switch("memory-mlock"),

@@ -77,7 +77,16 @@ internal sealed class JwtTokens : TokenIssuer
             return default;
         }
 
-        return Read(((JsonWebToken)result.SecurityToken).EncodedPayload, users);
+        try
+        {
+            return Read(((JsonWebToken)result.SecurityToken).EncodedPayload, users);
+        }
+        catch (JsonException malformed)
+        {
+            // The handler lets empty claims pass, and text after them.
+            _log.Warn("failed to parse a JWT token", new LogField("error", malformed.GetType().Name));
+            return default;
+        }
     }
 
     /// <summary>A hash of the stored password hash. That has a random salt, so this tells nothing about the password.</summary>
