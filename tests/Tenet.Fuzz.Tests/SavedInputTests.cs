@@ -1,9 +1,11 @@
 using System.Buffers;
+using System.Text;
 using Google.Protobuf;
 using Tenet.Bolt;
 using Tenet.Bolt.Pages;
 using Tenet.Foundation;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Fuzz.Parsers;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
@@ -16,6 +18,32 @@ namespace Tenet.Fuzz.Tests;
 /// <summary>Inputs that once found something.</summary>
 public class SavedInputTests
 {
+    [Theory]
+    [InlineData("values", "Yaml settings", "? &a [*a]\n: 1\n")]
+    [InlineData("values", "Yaml settings", "a: &a text\nb: &a [*a]\n*a : 1\n")]
+    [InlineData("tokens", "signed claims", "")]
+    [InlineData("tokens", "signed claims", """{"revision":7,"username":"ann"}x""")]
+    [InlineData("settings", "configuration file", @"name: ""\UFFFFFFFF""")]
+    [InlineData("settings", "edited file", "name: a: b")]
+    [InlineData("settings", "log rotation", """{"\ud83d":1}""")]
+    [InlineData("arguments", "console's selection", """{"match":"Lyoq\ud83d"}""")]
+    [InlineData("archive", "timeline", """{"cluster":"b","parent":null,"root":"a","fork":{"index":2,"revision":5,"time":1},"bump":9,"restored":1,"seen":{}}""")]
+    [InlineData("archive", "header", """{"version":1,"previous":null,"sha256":"0000000000000000000000000000000000000000000000000000000000000000"}""")]
+    public void A_malformed_text_is_refused_as_documented(string target, string row, string text) => Assert.False(Accepts(target, row, text));
+
+    [Theory]
+    [InlineData("values", "Yaml settings", "a: &a text\n*a : 1\n")]
+    [InlineData("values", "Yaml settings", "")]
+    [InlineData("settings", "edited file", "# only a comment\n")]
+    [InlineData("settings", "flags", "--auth-token-ttl=9223372036854775807")]
+    [InlineData("network", "reason of a cancellation", "rpc error: code = desc = none")]
+    [InlineData("network", "metrics", "process_resident_memory_bytes NaN\n")]
+    [InlineData("network", "metrics", "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001} 3\n")]
+    public void An_odd_text_is_read(string target, string row, string text) => Assert.True(Accepts(target, row, text));
+
+    [Fact]
+    public void Settings_of_a_hundred_thousand_levels_do_not_overflow_the_stack() => Assert.False(Accepts("values", "Yaml settings", string.Concat(Enumerable.Repeat("- ", 100_000))));
+
     [Theory]
     [InlineData("0a0161", "0affffffff07")]
     [InlineData("0a0161", "1affffffff07")]
@@ -107,6 +135,12 @@ public class SavedInputTests
         Exception refused = Assert.ThrowsAny<Exception>(() => Targets.RestartTarget.Start(disk));
         Assert.Contains(missing ? "write-ahead log (/data/member/wal) of the database (/data/member/snap/db, index " : "/data/member/wal is corrupt at offset 0: expected entries up to index ",
             refused.Message, StringComparison.Ordinal);
+    }
+
+    private static bool Accepts(string target, string row, string text)
+    {
+        using var table = (ParserTarget)FuzzTargets.All[target]();
+        return table.Rows.Single(one => one.Name == row).Accepts(Encoding.UTF8.GetBytes(text));
     }
 
     private static ReadOnlySequence<byte> Pieces(byte[] bytes)

@@ -1,3 +1,4 @@
+using Tenet.Fuzz.Parsers;
 using Tenet.Fuzz.Targets;
 
 namespace Tenet.Fuzz;
@@ -20,5 +21,13 @@ internal static class FuzzTargets
         ["db"] = static () => new DatabaseTarget(),
         ["snap"] = static () => new SnapshotFileTarget(),
         ["restart"] = static () => new RestartTarget(),
+        ["certificates"] = static () => new CertificateTarget(),
+        ["tokens"] = static () => new TokenTarget(),
+        ["network"] = static () => new NetworkTarget(),
+        ["archive"] = static () => new ArchiveFormatTarget(),
+        ["side-files"] = static () => new SideFileTarget(),
+        ["values"] = static () => new ValueTarget(),
+        ["settings"] = static () => new SettingsTarget(),
+        ["arguments"] = static () => new ArgumentTarget(),
     };
 }

@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation.Randomness;
+using Tenet.Fuzz.Parsers;
 using Tenet.Fuzz.Worlds;
 using Tenet.Peer;
 using Tenet.Peer.Tests.Support;
@@ -28,10 +29,12 @@ internal sealed class PeerPortTarget : FuzzTarget
         ("POST /raft/snapshot", Snapshot),
         ("POST /leases", static random => Message(random, LeaseKeepAliveRequest.Descriptor)),
         ("POST /leases/internal", static random => Message(random, LeaseInternalRequest.Descriptor)),
-        ("GET /members/hashkv", static random => ByteMutator.Damage(random, "{\"revision\":0}"u8.ToArray())),
+        ("GET /members/hashkv", static random => TextMutator.Damage(random, "{\"revision\":0}"u8.ToArray())),
         ("GET /raft/stream/message/2", static _ => []),
         ("GET /raft/stream/msgapp/2", static _ => []),
         ("POST /members/promote/7", static _ => []),
+        ("POST /members/replace", static random => TextMutator.Damage(random, """{"id":7,"clusterID":8,"peerURLs":["http://127.0.0.1:1"],"wasAsked":true}"""u8.ToArray())),
+        ("GET /members/standing?name=n&state=healthy", static _ => []),
         ("GET /members", static _ => []),
         ("GET /raft/probing", static _ => []),
     ];
