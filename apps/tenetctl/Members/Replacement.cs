@@ -4,7 +4,6 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
-using Tenet.Ctl.Pki;
 using Tenet.Offline.Output;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;

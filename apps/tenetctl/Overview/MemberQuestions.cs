@@ -3,7 +3,6 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Members;
-using Tenet.Ctl.Space;
 using Tenet.Ctl.Usage;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Tenet.Client.Calls;
-using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;

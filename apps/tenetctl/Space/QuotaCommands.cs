@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;

@@ -1,7 +1,6 @@
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
 using Tenet.Offline.Output;
 using Tenet.Undo;

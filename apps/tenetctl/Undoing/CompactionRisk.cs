@@ -1,7 +1,6 @@
 using Tenet.Client.Calls;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
-using Tenet.Ctl.Space;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Undo.Plans;
