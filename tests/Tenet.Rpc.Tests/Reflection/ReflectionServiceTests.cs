@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Reflection;
 using Tenet.Rpc.Health;
@@ -34,6 +35,9 @@ public class ReflectionServiceTests
 
         ServerReflectionResponse byName = await AskAsync(stream, new ServerReflectionRequest { FileByFilename = "rpc.proto" });
         Assert.Contains("RangeRequest", FileDescriptorProto.Parser.ParseFrom(byName.FileDescriptorResponse.FileDescriptorProto[0]).MessageType.Select(type => type.Name));
+
+        foreach (string service in Routes.Methods.Select(static route => route.Service).Distinct())
+            Assert.Null((await AskAsync(stream, new ServerReflectionRequest { FileContainingSymbol = service })).ErrorResponse);
 
         ServerReflectionResponse unknown = await AskAsync(stream, new ServerReflectionRequest { FileContainingSymbol = "no.such.Thing" });
         Assert.Equal((int)StatusCode.NotFound, unknown.ErrorResponse.ErrorCode);
