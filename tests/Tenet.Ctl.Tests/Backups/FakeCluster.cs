@@ -1,6 +1,5 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
-using Tenet.Ctl.Backups;
 using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;

@@ -6,7 +6,6 @@ using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Undo.Reading;
 
 namespace Tenet.Ctl.Tests.Undoing;
 

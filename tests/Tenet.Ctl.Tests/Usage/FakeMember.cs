@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
-using Tenet.Ctl.Usage;
 using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
