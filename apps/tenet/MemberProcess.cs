@@ -84,7 +84,7 @@ internal static class MemberProcess
         {
             return ended.IsCompleted ? Failed : StopSignals.ExitCode(await signals.Received);
         }
-        catch (MemberStartException removed) when (removed.Message == MemberRemovedException.Line)
+        catch (MemberStartException removed) when (removed.WasRemoved)
         {
             log.Warn("server error", new LogField("error", removed.Message));
             log.Warn("data-dir used by this member must be removed", new LogField("data-dir", options.Member.DataDirectory));
@@ -109,7 +109,7 @@ internal static class MemberProcess
             if (first == member.Failure)
             {
                 string failure = await member.Failure;
-                if (failure == MemberRemovedException.Line)
+                if (member.WasRemoved)
                     return Done;
                 FatalExit.SetDeadline(CleanUpSecondsMax);
                 log.Fatal("member stopped", new LogField("error", failure));

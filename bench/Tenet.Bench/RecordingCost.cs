@@ -5,10 +5,10 @@ using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server;
+using Tenet.Server.Features.Journal;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
-using Tenet.Server.Times;
 using Tenet.State.Apply;
 
 namespace Tenet.Bench;

@@ -4,7 +4,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Rpc;
 using Tenet.Rpc.Http;
 using Tenet.Server;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;

@@ -1,7 +1,7 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;

@@ -14,7 +14,7 @@ using Tenet.Rpc.Health;
 using Tenet.Rpc.Http;
 using Tenet.Rpc.Reflection;
 using Tenet.Server;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 using Tenet.Server.Services;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;
@@ -110,7 +110,7 @@ internal sealed class MemberRun : IAsyncDisposable
             using EtcdDiscoveryClient? discovery = options.DiscoveryEndpoints.Count > 0
                 ? ListenerTls.Start(() => new EtcdDiscoveryClient(options, log))
                 : null;
-            member = await StartMemberAsync(options, plan, new MemberEnvironment
+            member = await StartMemberAsync(options, plan, audit, new MemberEnvironment
             {
                 Files = files,
                 Log = log,
@@ -125,7 +125,6 @@ internal sealed class MemberRun : IAsyncDisposable
                 ListensForPeers = options.ListenPeerUrls.Count > 0,
                 WalSegmentBytes = FilesInMemory.SegmentBytesOf(options),
                 KeepsTimes = true,
-                Audit = audit,
                 Plan = options.Plan,
                 Machine = options.Machine?.Secrets,
             });
@@ -175,11 +174,11 @@ internal sealed class MemberRun : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync(cutOff: false);
 
-    private static async Task<Member> StartMemberAsync(TenetOptions options, ClientListeners listeners, MemberEnvironment environment)
+    private static async Task<Member> StartMemberAsync(TenetOptions options, ClientListeners listeners, AuditLog? audit, MemberEnvironment environment)
     {
         WaitingPages pages = new();
         await using GrpcServer? waiting = await listeners.ServeMetricsAsync(_ => pages.All, NoLog.Instance, environment.StartCancellation);
-        return await Member.StartAsync(options.Member, environment with { Waits = pages.Say });
+        return await Member.StartAsync(options.Member, environment with { Waits = pages.Say }, new MemberFeatures { Audit = audit });
     }
 
     private async Task StopOnceAsync(bool cutOff)
@@ -207,7 +206,7 @@ internal sealed class MemberRun : IAsyncDisposable
     {
         Task first = await Task.WhenAny(member.Ready, member.Failure).WaitAsync(cancellation);
         if (first == member.Failure)
-            throw new MemberStartException(await member.Failure) { HealsOnNextStart = member.HealsOnNextStart };
+            throw new MemberStartException(await member.Failure) { HealsOnNextStart = member.HealsOnNextStart, WasRemoved = member.WasRemoved };
         await member.Ready;
     }
 

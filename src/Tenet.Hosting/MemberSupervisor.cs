@@ -1,8 +1,9 @@
 using System.Diagnostics;
+using Tenet.Foundation;
 using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 
 namespace Tenet.Hosting;
 
@@ -23,6 +24,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _lock = new();
+    private readonly Backoff _restarts = new(TimeProvider.System, FirstPause, PauseMax);
     private readonly AuditLog? _audit = options.Audit is { } audit ? new(audit, options.Name, log) : null;
 
     /// <summary>The options of a restart. To force a new cluster again would split the one that has grown from this member since.</summary>
@@ -31,7 +33,6 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     private volatile bool _isRestarting;
     private Task _supervising = Task.CompletedTask;
     private Task? _stop;
-    private TimeSpan _pause;
 
     /// <summary>The member that serves. While it restarts, the one that served last.</summary>
     public MemberRun Current => _current!;
@@ -41,6 +42,9 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
 
     /// <summary>Completes with the reason when the member has stopped for good by itself.</summary>
     public Task<string> Failure => _failure.Task;
+
+    /// <summary>True if <see cref="Failure"/> says that the cluster has removed the member.</summary>
+    public bool WasRemoved { get; private set; }
 
     /// <summary>Returns when the member serves for the first time.</summary>
     public async Task StartAsync(CancellationToken cancellation)
@@ -93,6 +97,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         try
         {
             failure = await RestartWhileHealingAsync();
+            WasRemoved = Current.Member.WasRemoved;
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -102,6 +107,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         {
             // All exceptions: there is no caller to take them, and a member never ends its process.
             failure = problem.Message;
+            WasRemoved = problem is MemberStartException { WasRemoved: true };
         }
 
         _isRestarting = false;
@@ -132,7 +138,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
             _isRestarting = true;
             await Current.StopAsync(cutOff: false);
             if (Stopwatch.GetElapsedTime(servedAt) > Settled)
-                _pause = TimeSpan.Zero;
+                _restarts.Reset();
             await PauseAsync(why, TimeSpan.Zero, _stopping.Token);
             _current = await StartUntilServingAsync(_restart, _stopping.Token);
             _isRestarting = false;
@@ -161,9 +167,9 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     /// <remarks>The time that a failed start has taken counts as its pause: a start that waits answers its peers meanwhile.</remarks>
     private async Task PauseAsync(string why, TimeSpan spent, CancellationToken cancellation)
     {
-        TimeSpan left = spent < _pause ? _pause - spent : TimeSpan.Zero;
+        TimeSpan left = spent < _restarts.Pause ? _restarts.Pause - spent : TimeSpan.Zero;
         log.Warn("the member starts again, to go on with its healing", new("in", left), new("reason", why));
         await Task.Delay(left, cancellation);
-        _pause = TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, FirstPause.Ticks, PauseMax.Ticks));
+        _restarts.Wait();
     }
 }

@@ -5,7 +5,7 @@ using Tenet.Foundation.Metrics;
 using Tenet.Peer;
 using Tenet.Rpc;
 using Tenet.Server;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;

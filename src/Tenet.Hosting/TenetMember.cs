@@ -42,6 +42,9 @@ public sealed class TenetMember : IAsyncDisposable
     /// </summary>
     public Task<string> Failure => _supervisor.Failure;
 
+    /// <inheritdoc cref="MemberSupervisor.WasRemoved"/>
+    internal bool WasRemoved => _supervisor.WasRemoved;
+
     /// <summary>
     /// Starts a member: recovers its data, waits until it can serve, and accepts connections. If its data is damaged and other members have a copy
     /// (<see cref="MemberOptions.SelfHeal"/>), it waits until it has healed.

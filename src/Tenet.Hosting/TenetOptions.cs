@@ -3,7 +3,7 @@ using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Server;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 using Tenet.Server.Tasks;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;

@@ -1,21 +1,18 @@
-using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Features.Pki;
+using Tenet.Server.Features.Planning;
 using Tenet.Server.Findings;
 using Tenet.Server.Gate;
-using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
-using Tenet.Server.Pki;
-using Tenet.Server.Planning;
 using Tenet.Server.Requests;
 using Tenet.Server.Services;
 using Tenet.Server.Services.Elections;
 using Tenet.Server.Services.Locks;
-using Tenet.Server.Services.Recipes;
-using Tenet.Server.Tasks;
+using Tenet.Server.Startup;
 using Tenet.Server.Threads;
 using Tenet.State.Members;
 
@@ -33,87 +30,38 @@ public sealed class Member : IAsyncDisposable
     private readonly Lock _stopLock = new();
     private Task? _stop;
 
-    private Member(MemberEngine engine, bool withThreads)
+    private Member(MemberCore core, MemberFeatures features, bool withThreads)
     {
-        _engine = engine;
-        (LocalMember local, MemberData data, MemberRequests requests, MemberTasks tasks) = (engine.Local, engine.Data, engine.Requests, engine.Tasks);
-        CallAudit? audit = engine.Environment.Audit is { } log ? new(log, requests.Access, data.Store) : null;
-        OpenCalls open = new(requests.Access, audit);
-        data.Auth.Changed = open.Review;
-        Kv = new KvService(local, data, requests, tasks.Compaction);
-        Watch = new WatchService(local, engine.State, engine.Environment.Completions, data.Watches, requests, audit);
-        Lease = new LeaseService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data.Lessor, requests);
-        Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, engine.Environment.Questions, data, requests, engine.Environment.Audit);
-        Maintenance = new MaintenanceService(local, engine.State, engine.Healing, data, requests, tasks.Defragmentation, audit);
-        Lock = new LockService(BeginRecipe);
-        Election = new ElectionService(BeginRecipe);
-        DatabaseDonor donor = new(local, engine.State, engine.Healing, data, engine.Applying);
-        ReplacementSponsor sponsor = new(
-            local,
-            engine.Healing,
-            engine.Environment.Peers,
-            engine.Environment.Questions,
-            engine.Witnesses,
-            data,
-            requests,
-            (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
-        Peers = new PeerService(local, engine.State, engine.Histories, engine.Healing, data, requests, engine.PeerInbox, Lease, Cluster, donor, sponsor);
-        Times = new TimesService(local.Clock, data, requests);
-        Events = new EventsService(local, engine.Healing, engine.Events, engine.Environment.Files, engine.Copies, data.Members, requests);
-        Gate = new CallGate(local, engine.State, engine.Healing, data.Members, tasks.LeaderWatch, requests, open, audit);
-        Usage = new UsageService(local.Log, engine.Usage, requests);
-        Space = new SpaceService(local.Options, engine.Usage.Budget, data, requests, engine.Tasks.Growth, new SpaceReporter(local, data, engine.Space));
-        Backup = new BackupService(local.Options, local.Clock, requests, tasks.Archive);
-        ArchiveRelay archive = new(local, requests, tasks.Archive);
-        ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, archive);
-        Changes = new ChangesService(local, data, requests, archive);
-        RecordChanges records = new(local, engine.Environment, engine.Healing, data.Members, requests);
-        Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
-        Addresses = new MemberAddresses(
-            local, engine.State, engine.Environment.Peers, data.Members, requests.Proposals, (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
-        Revoker = new CertificateRevoker(local, engine.Environment, data, requests, records, Machines);
-        Pki = new PkiService(local.Clock, data.Auth, records, Machines, Revoker);
-        Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests, Revoker);
-        Quotas = new QuotaService(local, data.Store, requests, records);
-        Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads, () => tasks.LeaderWatch.IsLeaderless);
-        Findings = new MemberFindings(local, FindingRules.Of(engine));
-        Reports = new StatusService(local, Findings, data.Members, requests, Maintenance, Backup, Events);
-        Planner = engine.Environment.Plan is null ? null : NewPlanner();
-        _threads = withThreads ? new MemberThreads(engine) : null;
+        (Core, Features, _engine) = (core, features, core.Engine);
+        _threads = withThreads ? new MemberThreads(_engine) : null;
     }
 
     /// <summary>The KV service.</summary>
-    public KvService Kv { get; }
+    public KvService Kv => Core.Kv;
 
     /// <summary>The Watch service.</summary>
-    public WatchService Watch { get; }
+    public WatchService Watch => Core.Watch;
 
     /// <summary>The Lease service.</summary>
-    public LeaseService Lease { get; }
+    public LeaseService Lease => Core.Lease;
 
     /// <summary>The Cluster service.</summary>
-    public ClusterService Cluster { get; }
+    public ClusterService Cluster => Core.Cluster;
 
     /// <summary>The Auth service.</summary>
-    public AuthService Auth { get; }
+    public AuthService Auth => Core.Auth;
 
     /// <summary>The Maintenance service.</summary>
-    public MaintenanceService Maintenance { get; }
+    public MaintenanceService Maintenance => Core.Maintenance;
 
     /// <summary>The Lock service.</summary>
-    public LockService Lock { get; }
+    public LockService Lock => Core.Lock;
 
     /// <summary>The Election service.</summary>
-    public ElectionService Election { get; }
-
-    /// <summary>Times of revisions.</summary>
-    internal TimesService Times { get; }
-
-    /// <summary>Elections and healing.</summary>
-    internal EventsService Events { get; }
+    public ElectionService Election => Core.Election;
 
     /// <summary>What the member does for its peers.</summary>
-    public PeerService Peers { get; }
+    public PeerService Peers => Core.Peers;
 
     /// <summary>
     /// Completes when the member has stopped itself, with one line that says why: a failed sync, a failed apply, a broken invariant.
@@ -163,41 +111,34 @@ public sealed class Member : IAsyncDisposable
     /// <summary>Gets Raft's status; on the leader, with the progress of the other members.</summary>
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellation) => _engine.Requests.Leadership.RaftStatusAsync(cancellation);
 
-    internal CallGate Gate { get; }
+    internal MemberCore Core { get; }
 
-    internal UsageService Usage { get; }
+    internal MemberFeatures Features { get; }
 
-    internal SpaceService Space { get; }
+    /// <inheritdoc cref="MemberEngine.WasRemoved"/>
+    internal bool WasRemoved => _engine.WasRemoved;
 
-    internal BackupService Backup { get; }
+    internal CallGate Gate => Core.Gate;
 
-    internal ArchivedRangeService ArchivedRanges { get; }
+    internal CertificateRevoker Revoker => Features.Pki!.Revoker;
 
-    internal ChangesService Changes { get; }
+    internal MemberFindings Findings => Core.Findings;
 
-    internal PkiService Pki { get; }
+    internal StatusService Reports => Core.Reports;
 
-    internal CertificateRevoker Revoker { get; }
+    internal MachineRoll Machines => Features.Pki!.Machines;
 
-    internal QuotaService Quotas { get; }
-
-    internal MemberFindings Findings { get; }
-
-    internal StatusService Reports { get; }
-
-    internal MachineRoll Machines { get; }
-
-    internal MemberAddresses Addresses { get; }
+    internal MemberAddresses Addresses => Features.Pki!.Addresses;
 
     /// <summary>The age of the newest state that a standby is known to have; 0 for any other member.</summary>
-    internal double StandbyLagSeconds => Engine.Tasks.Standby?.LagSeconds ?? 0;
+    internal double StandbyLagSeconds => Features.Standby?.LagSeconds ?? 0;
 
     /// <summary>Null if the member has no plan.</summary>
-    internal PlanKeeper? Planner { get; }
+    internal PlanKeeper? Planner => Features.Planner;
 
     internal MemberEngine Engine => _engine;
 
-    internal Probes Probes { get; }
+    internal Probes Probes => Core.Probes;
 
     /// <summary>Null while the member is alive. One that stops to heal is started again by its host.</summary>
     internal string? ReasonToRestart => _threads?.Pulse.Problem ?? (_engine.State.Stopping && !HealsOnNextStart ? EtcdErrors.Stopped.Message : null);
@@ -208,7 +149,7 @@ public sealed class Member : IAsyncDisposable
     /// </summary>
     /// <exception cref="MemberStartException">The data directory or the options do not allow a start.</exception>
     /// <exception cref="Foundation.CorruptionException">A file is damaged; the message names it and the place.</exception>
-    public static Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment) => OpenAsync(options, environment, withThreads: false);
+    public static Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment) => OpenAsync(options, environment, new MemberFeatures(), withThreads: false);
 
     /// <summary>
     /// As <see cref="OpenAsync(MemberOptions, MemberEnvironment)"/>, with threads of its own. Returns before an election; see
@@ -216,21 +157,29 @@ public sealed class Member : IAsyncDisposable
     /// </summary>
     /// <exception cref="MemberStartException">The data directory, the options or the cluster do not allow a start.</exception>
     /// <exception cref="Foundation.CorruptionException">A file is damaged; the message names it and the place.</exception>
-    public static async Task<Member> StartAsync(MemberOptions options, MemberEnvironment environment)
+    public static Task<Member> StartAsync(MemberOptions options, MemberEnvironment environment) => StartAsync(options, environment, new MemberFeatures());
+
+    internal static async Task<Member> StartAsync(MemberOptions options, MemberEnvironment environment, MemberFeatures features)
     {
         environment = environment with { Parallel = environment.Parallel ?? PoolRunner.Instance, Pool = environment.Scheduler.Post };
-        Member member = await OpenAsync(options, environment, withThreads: true);
+        Member member = await OpenAsync(options, environment, features, withThreads: true);
         member._threads!.Start();
         member.Findings.Start();
         return member;
     }
 
-    private static async Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment, bool withThreads)
+    /// <summary>Callers get every outcome but a running member as an exception.</summary>
+    internal static async Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment, MemberFeatures features, bool withThreads)
     {
-        Member member = new(await MemberEngine.OpenAsync(options, environment), withThreads);
-        await member.ConnectPeersAsync();
-        _ = member.Planner?.RunAsync(member._engine.Ready);
-        return member;
+        features.Prepare(options, environment);
+        return await MemberStart.RunAsync(options, environment, features.AddTo) switch
+        {
+            StartOutcome.Run run => new Member(run.Core, features, withThreads),
+            StartOutcome.Restart restart => throw new MemberStartException(restart.Reason, restart.Cause) { HealsOnNextStart = true },
+            StartOutcome.Refuse refuse => throw new MemberStartException(refuse.Reason, refuse.Cause),
+            StartOutcome.Fail fail => await Task.FromException<Member>(fail.Damage),
+            _ => throw new MemberStartException(MemberRemovedException.Line) { WasRemoved = true },
+        };
     }
 
     /// <summary>Overload for programs that use the former name of the environment type.</summary>
@@ -281,15 +230,6 @@ public sealed class Member : IAsyncDisposable
     /// <summary>The member will stop soon, so it should not be made the leader.</summary>
     internal void AnnounceStop() => _engine.State.IsLeaving = true;
 
-    private PlanKeeper NewPlanner()
-    {
-        (LocalMember local, MemberEnvironment environment, MemberRequests requests) = (_engine.Local, _engine.Environment, _engine.Requests);
-        MembershipKeeper membership = new(local, _engine.State, environment.Questions, _engine.Data.Members, requests.Leadership, Cluster);
-        return new PlanKeeper(local, environment, _engine.State, _engine.Healing, _engine.Data, membership, new UserKeeper(local, requests, Auth, environment.Secrets), Probes);
-    }
-
-    private RecipeCall BeginRecipe(CallContext call) => new(_engine.Local, _engine.Environment.Completions, Kv, Lease, Watch, call);
-
     private async Task StopOnceAsync(bool handOver)
     {
         if (_threads is not null && handOver && !_engine.State.Stopping)
@@ -303,35 +243,4 @@ public sealed class Member : IAsyncDisposable
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync();
-
-    /// <summary>
-    /// Starts answering peers' requests about this member's data, before its loops run. Members that start together query each other, so answering
-    /// first prevents a deadlock.
-    /// </summary>
-    private async Task ConnectPeersAsync()
-    {
-        IPeerTransport peers = _engine.Environment.Peers;
-        peers.Start(Peers);
-        if (_engine.Remotes.Count > 0)
-            peers.AddRemotes(_engine.Remotes);
-        if (_engine.Data.Members.Current is { Members.Count: > 0 } members)
-            peers.Update(members);
-        try
-        {
-            await new OnlyVoterCheck(_engine.Local, _engine.Environment, _engine.State, _engine.Healing, _engine.Witnesses, _engine.Data).ListenAsync();
-            if (_engine.IsRestart)
-            {
-                await new StartComparison(_engine.Local, _engine.State, _engine.Healing, _engine.Environment.Questions, _engine.Witnesses, _engine.Votes, _engine.Data).RunAsync();
-                _engine.Votes.MeetVoters();
-            }
-
-            _engine.Healing.IsStarting = false;
-        }
-        catch
-        {
-            peers.Stop();
-            _engine.Abandon();
-            throw;
-        }
-    }
 }

@@ -1,7 +1,7 @@
 using System.Text;
 using Tenet.App.CommandLine;
 using Tenet.Hosting.Settings;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 
 namespace Tenet.App.Tests;
 

@@ -7,7 +7,7 @@ namespace Tenet.Reference.Tests;
 
 /// <summary>A class that may make refusals. Each of its properties and methods that returns one is a row of the reference.</summary>
 /// <param name="Title">Its heading in the reference.</param>
-/// <param name="Source">Its file below src, whose path is also the name of the class.</param>
+/// <param name="Source">Its file below src, whose path gives the name of the class. Core is no part of a namespace.</param>
 internal sealed record ErrorCatalogue(string Title, string Source)
 {
     public const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
@@ -19,18 +19,20 @@ internal sealed record ErrorCatalogue(string Title, string Source)
     [
         new("etcd's errors", "Tenet.Protocol/Errors/EtcdErrors.cs"),
         new("Memory and space", "Tenet.Protocol/Errors/LimitErrors.cs"),
-        new("Other errors of a member", "Tenet.Server/Errors/MemberErrors.cs"),
-        new("Locks and elections", "Tenet.Server/Services/Recipes/RecipeErrors.cs"),
-        new("Past states and the archive", "Tenet.Server/Errors/HistoryErrors.cs"),
+        new("Other errors of a member", "Tenet.Server/Core/Errors/MemberErrors.cs"),
+        new("Locks and elections", "Tenet.Server/Core/Services/Recipes/RecipeErrors.cs"),
+        new("Times of revisions", "Tenet.Server/Features/Journal/JournalErrors.cs"),
+        new("Past states and the archive", "Tenet.Server/Features/Archive/ArchiveErrors.cs"),
         new("gRPC", "Tenet.Rpc/Refusals.cs"),
         new("JSON gateway", "Tenet.Rpc/Gateway/GatewayRefusals.cs"),
         new("gRPC proxy", "Tenet.Proxy/Calls/ProxyErrors.cs"),
-        new("Tokens and certificates", "Tenet.Server/Errors/PkiErrors.cs"),
-        new("Quotas of prefixes", "Tenet.Server/Errors/QuotaErrors.cs"),
-        new("Between members", "Tenet.Server/Errors/PeerErrors.cs"),
+        new("Tokens and certificates", "Tenet.Server/Features/Pki/PkiErrors.cs"),
+        new("The cluster's record", "Tenet.Server/Core/Records/RecordErrors.cs"),
+        new("Quotas of prefixes", "Tenet.Server/Features/Quotas/QuotaErrors.cs"),
+        new("Between members", "Tenet.Server/Core/Errors/PeerErrors.cs"),
     ];
 
-    public Type Class => Assembly.Load(Source.Split('/')[0]).GetType(Path.ChangeExtension(Source, null).Replace('/', '.'), throwOnError: true)!;
+    public Type Class => Assembly.Load(Source.Split('/')[0]).GetType(Path.ChangeExtension(Source, null).Replace("/Core/", "/").Replace('/', '.'), throwOnError: true)!;
 
     public IEnumerable<MethodInfo> Entries => Class.GetMethods(Statics).Where(static method => method.ReturnType == typeof(EtcdError));
 

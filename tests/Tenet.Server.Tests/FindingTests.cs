@@ -133,7 +133,7 @@ public sealed class FindingTests
     public void A_member_that_refuses_all_calls_still_says_why()
     {
         using TestMember member = TestMember.Started();
-        member.Member.Engine.Healing.Serves = false;
+        member.Member.Engine.Healing.Database.IsTrusted = false;
         member.Member.Engine.Healing.Step = new HealingStep(HealingState.NeedsOperator, "run this");
         var status = ServiceMethods.Of(member.Member).OfType<UnaryMethod<StatusRequest, StatusResponse>>().Single();
         Assert.Equal(StatusCode.Unavailable, member.Refused(() => status.Handler(new StatusRequest(), member.Call)).Code);
@@ -141,7 +141,7 @@ public sealed class FindingTests
     }
 
     private static void Limit(TestMember member, PrefixQuota quota) =>
-        member.Run(member.Member.Quotas.Set(new PrefixQuota(quota) { Prefix = ByteString.CopyFromUtf8("/$(private)/") }, member.Call));
+        member.Run(member.Member.CallAsync(Routes.QuotaSet, new PrefixQuota(quota) { Prefix = ByteString.CopyFromUtf8("/$(private)/") }, member.Call));
 
     private static ValueTask<MemberReport> Ask(Member member, TestCall call, bool withDetails = false) =>
         ServiceMethods.Of(member).OfType<UnaryMethod<ReportRequest, MemberReport>>().Single().Handler(new ReportRequest { WithDetails = withDetails }, call);

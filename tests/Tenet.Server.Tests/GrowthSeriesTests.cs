@@ -1,6 +1,6 @@
 using System.Text;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Tasks;
+using Tenet.Server.Features.Usage;
 
 namespace Tenet.Server.Tests;
 

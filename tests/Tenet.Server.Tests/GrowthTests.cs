@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Tests.Support;
@@ -65,7 +66,7 @@ public sealed class GrowthTests
         member.RunFor(awake);
     }
 
-    private static SpaceResponse Space(TestMember member) => member.Run(member.Member.Space.Space(new(), member.Call));
+    private static SpaceResponse Space(TestMember member) => member.Run(member.Member.CallAsync(Routes.Space, new(), member.Call));
 
     private static string Metrics(TestMember member, bool hidesNames)
     {

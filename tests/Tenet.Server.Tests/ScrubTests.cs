@@ -1,10 +1,12 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
+using Tenet.Server.Features.Repair;
 using Tenet.Server.Healing;
 using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Tests.Support;
+using Tenet.Server.Threads;
 using Tenet.State.Backends;
 
 namespace Tenet.Server.Tests;
@@ -32,18 +34,18 @@ public sealed class ScrubTests
         RecordingLog log = new();
         MemberEnvironment environment = new() { Files = _disk, Clock = _clock, Log = log, Random = new SeededRandom(1) };
         LocalMember local = new(TestMember.Options with { SelfHeal = heals }, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), default, 0, default);
-        HealingStatus healing = new(local.Options, environment);
+        HealingStatus healing = new(local.Options, environment, new WakeSignal());
         ScrubLoop scrub = new(local, healing, environment.Files, DamageReport.AdviceFor(environment), backend, static () => false);
         Assert.False(scrub.RunTurn());
         Assert.InRange(Round(scrub), 3, 6);
-        Assert.Null(healing.Damage);
+        Assert.Null(healing.Database.Damage);
 
         using IFile file = _disk.Open(Database, FileOpenMode.Existing, FileAccess.ReadWrite);
         byte[] content = new byte[file.Length];
         file.Read(content, 0);
         file.Write([(byte)'w'], content.AsSpan().IndexOf("k17"u8) + 100);
         Round(scrub);
-        Assert.Contains("a page with the checksum", heals ? healing.Damage : log.Lines[^1], StringComparison.Ordinal);
+        Assert.Contains("a page with the checksum", heals ? healing.Database.Damage : log.Lines[^1], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -54,9 +56,9 @@ public sealed class ScrubTests
         BrokenFiles files = new(_disk, static path => path == Database);
         MemberEnvironment environment = new() { Files = files, Clock = _clock, Random = new SeededRandom(1) };
         LocalMember local = new(TestMember.Options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), default, 0, default);
-        HealingStatus healing = new(local.Options, environment);
+        HealingStatus healing = new(local.Options, environment, new WakeSignal());
         Round(new ScrubLoop(local, healing, environment.Files, DamageReport.AdviceFor(environment), backend, static () => true));
-        Assert.Contains("Input/output error", healing.Damage, StringComparison.Ordinal);
+        Assert.Contains("Input/output error", healing.Database.Damage, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,7 +75,7 @@ public sealed class ScrubTests
         BrokenFiles files = new(_disk, static _ => false) { Reading = (offset, length) => pages.AddRange(Enumerable.Range((int)(offset / 4096), length / 4096)) };
         MemberEnvironment environment = new() { Files = files, Clock = _clock, Random = new SeededRandom(1) };
         LocalMember local = new(TestMember.Options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), default, 0, default);
-        ScrubLoop scrub = new(local, new HealingStatus(local.Options, environment), files, DamageReport.AdviceFor(environment), backend, static () => false);
+        ScrubLoop scrub = new(local, new HealingStatus(local.Options, environment, new WakeSignal()), files, DamageReport.AdviceFor(environment), backend, static () => false);
         Assert.Equal(TimeSpan.FromMinutes(1), _clock.GetElapsedTime(_clock.GetTimestamp(), scrub.WakeAt));
 
         Round(scrub);

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -77,13 +78,13 @@ public sealed class SpaceTests
         Assert.Contains("limit", Refusal(member, member.Call, new() { Limit = -1 }).Message);
         Assert.Contains("1024 bytes", Refusal(member, member.Call, new() { Prefix = ByteString.CopyFrom(new byte[1_025]) }).Message);
         Assert.Contains("16 bytes", Refusal(member, member.Call, new() { Separator = ByteString.CopyFrom(new byte[17]) }).Message);
-        Assert.Equal(new SpaceRow(), member.Run(member.Member.Space.Space(new() { Limit = int.MaxValue }, member.Call)).Total);
+        Assert.Equal(new SpaceRow(), member.Run(member.Member.CallAsync(Routes.Space, new() { Limit = int.MaxValue }, member.Call)).Total);
     }
 
     private static SpaceResponse Space(TestMember member, TestCall call, string prefix = "") =>
-        member.Run(member.Member.Space.Space(new() { Prefix = ByteString.CopyFromUtf8(prefix) }, call));
+        member.Run(member.Member.CallAsync(Routes.Space, new() { Prefix = ByteString.CopyFromUtf8(prefix) }, call));
 
-    private static EtcdError Refusal(TestMember member, TestCall call, SpaceRequest request) => member.Refused(() => member.Member.Space.Space(request, call));
+    private static EtcdError Refusal(TestMember member, TestCall call, SpaceRequest request) => member.Refused(() => member.Member.CallAsync(Routes.Space, request, call));
 
     private static IEnumerable<string> Names(IEnumerable<SpaceRow> rows) => rows.Select(static row => row.Name.ToStringUtf8());
 

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Requests;
 using Tenet.Server.Tests.Support;
@@ -58,10 +59,10 @@ public sealed class ThreadedMemberTests : IDisposable
         for (int batch = 0; batch < 40; batch++)
             await member.Kv.Txn(new() { Success = { Enumerable.Range(0, 100).Select(i => new RequestOp { RequestPut = TestMember.PutRequest($"{batch}/{i}", "v") }) } }, call);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await member.Space.Space(new(), gone));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await member.CallAsync(Routes.Space, new(), gone));
 
         await member.Kv.Compact(new() { Revision = 41, Physical = true }, call).AsTask().WaitAsync(Eventually.Limit);
-        Assert.Equal(4_000, (await member.Space.Space(new(), call)).Total.Keys);
+        Assert.Equal(4_000, (await member.CallAsync(Routes.Space, new(), call)).Total.Keys);
     }
 
     [Fact]

@@ -1,8 +1,9 @@
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Audit;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Audit;
+using Tenet.Server.Features.Pki;
+using Tenet.State.Members;
 
 namespace Tenet.App.Machines;
 
@@ -25,7 +26,7 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
     public async Task StepAsync()
     {
         ClusterRecord? record = _files.Record;
-        bool isBehind = Connected is { } member && RecordChanges.Newer(member.Machines.Applied, record)?.Equals(record) == false;
+        bool isBehind = Connected is { } member && ClusterRecordStore.Newer(member.Machines.Applied, record)?.Equals(record) == false;
         if (record is null || isBehind)
             record = await RefreshAsync();
         try

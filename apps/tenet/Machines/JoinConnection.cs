@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Foundation.Certificates;
 using Tenet.Protocol.Calls;
-using Tenet.Server.Pki;
+using Tenet.Server.Records;
 
 namespace Tenet.App.Machines;
 

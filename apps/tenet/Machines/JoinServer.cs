@@ -8,8 +8,8 @@ using Tenet.Foundation.Logging;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Audit;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Audit;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 

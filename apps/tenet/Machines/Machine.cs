@@ -6,7 +6,8 @@ using Tenet.Hosting;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Pki;
+using Tenet.Server.Findings;
+using Tenet.State.Members;
 using Tenet.Transport.Tls;
 
 namespace Tenet.App.Machines;
@@ -25,6 +26,7 @@ internal sealed class Machine : IMachine
     public Machine(FlagValues flags, TenetOptions options, ILog log)
     {
         _shared = SharedSettings.Of(flags);
+        Failures = new TaskFailures(log, TimeProvider.System);
         _revocations = new Revocations(RemovedIn, TimeProvider.System);
         Files = new PkiDirectory(flags.Text("pki-dir"));
         _member = options.Member with { ArchiveKeyFile = options.Member.ArchiveKeyFile ?? Files[MachineLayout.ArchiveKeys] };
@@ -51,6 +53,8 @@ internal sealed class Machine : IMachine
 
     public Witness Witness { get; }
 
+    public TaskFailures Failures { get; }
+
     public News News { get; } = new(TimeProvider.System);
 
     /// <summary>Tells this process from that of a clone. It is never 0.</summary>
@@ -69,9 +73,9 @@ internal sealed class Machine : IMachine
     public Member? Connected => Running is { Ready.IsCompleted: true } member && member.Addresses.HasLeader ? member : null;
 
     /// <summary>The newer of the member's record and the copy; null if there is neither.</summary>
-    public ClusterRecord? Record => RecordChanges.Newer(_attached?.Machines.Applied, Files.Record) is { Ca: not null } newest ? newest : null;
+    public ClusterRecord? Record => ClusterRecordStore.Newer(_attached?.Machines.Applied, Files.Record) is { Ca: not null } newest ? newest : null;
 
-    public bool WasRemoved => _attached?.Failure is { IsCompletedSuccessfully: true, Result: MemberRemovedException.Line };
+    public bool WasRemoved => _attached is { WasRemoved: true };
 
     /// <exception cref="MemberStartException">Old data was moved back. With the new record, it would supersede its own peers.</exception>
     public void Attach(Member member)
@@ -84,6 +88,7 @@ internal sealed class Machine : IMachine
         }
 
         member.Findings.Add(News);
+        member.Findings.Add(Failures);
         _attached = member;
     }
 
@@ -94,7 +99,7 @@ internal sealed class Machine : IMachine
         lock (_storing)
         {
             if (!_isClosed)
-                Files.Store(RecordChanges.Newer(record, Files.Record)!);
+                Files.Store(ClusterRecordStore.Newer(record, Files.Record)!);
             return Files.Record ?? record;
         }
     }

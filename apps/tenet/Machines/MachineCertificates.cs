@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Tenet.CommandLine;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 using Tenet.State.Auth;
 
 namespace Tenet.App.Machines;

@@ -1,12 +1,11 @@
-using System.Collections.Concurrent;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Audit;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Audit;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 
@@ -21,7 +20,6 @@ internal sealed class MachineKeeper : IAsyncDisposable
     private static readonly TimeSpan UrgentInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly ConcurrentDictionary<string, string?> _problems = new();
     private readonly Machine _machine;
     private readonly TimeProvider _clock;
     private readonly ILog _log;
@@ -121,14 +119,13 @@ internal sealed class MachineKeeper : IAsyncDisposable
         {
             if (!Ended.IsCompleted)
                 await step();
-            _problems[duty] = null;
+            _machine.Failures.Clear(duty);
         }
         catch (Exception failure)
         {
             // All exceptions: the member serves with what it has, and its metrics report certificates that are overdue.
-            if (failure.Message != _problems.GetValueOrDefault(duty) && !_stopping.IsCancellationRequested)
-                _log.Warn($"failed to {duty}; trying again", new LogField("error", failure.Message));
-            _problems[duty] = failure.Message;
+            if (!_stopping.IsCancellationRequested)
+                _machine.Failures.Report(duty, $"failed to {duty}; trying again", failure);
         }
     }
 

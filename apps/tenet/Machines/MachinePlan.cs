@@ -2,16 +2,16 @@ using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 using Tenet.Server.Plans;
-using Tenet.Server.Startup;
+using Tenet.State.Members;
 
 namespace Tenet.App.Machines;
 
 /// <summary>The plan of a cluster that <c>tenet init</c> has made: its members are the machines of its record. Users are the operator's, once root exists.</summary>
 internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Func<Member?> running) : IPlanSource
 {
-    public bool RequiresAuthentication => OsFileSystem.Instance.FileExists(Path.Combine(options.DataDirectory, FoundingFiles.TokenName));
+    public bool RequiresAuthentication => OsFileSystem.Instance.FileExists(Path.Combine(options.DataDirectory, DataFiles.FoundingToken));
 
     public Func<Task> Listen { get; set; } = static () => Task.CompletedTask;
 
@@ -27,7 +27,7 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
     public Task<ClusterPlan> ReadAsync(CancellationToken cancellation)
     {
         MachineRoll? roll = running()?.Machines;
-        ClusterRecord record = RecordChanges.Newer(roll?.Applied, files.Record) ?? throw Missing(MachineLayout.Record);
+        ClusterRecord record = ClusterRecordStore.Newer(roll?.Applied, files.Record) ?? throw Missing(MachineLayout.Record);
 
         // A member that is removed must not be added again before the record says so too.
         IEnumerable<RecordedMachine> others = record.Machines.Where(machine => !IsOwn(machine) && roll?.Counts(machine) != false);

@@ -1,6 +1,6 @@
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 

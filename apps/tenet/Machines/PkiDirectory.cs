@@ -11,7 +11,7 @@ using Tenet.Foundation.Text;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 using Tenet.Server.Plans;
 
 namespace Tenet.App.Machines;

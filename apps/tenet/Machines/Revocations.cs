@@ -1,5 +1,6 @@
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
+using Tenet.State.Members;
 
 namespace Tenet.App.Machines;
 
@@ -25,7 +26,7 @@ internal sealed class Revocations(Func<ClusterRecord, RecordedMachine[]> removed
     {
         lock (_lock)
         {
-            if (RecordChanges.Newer(_record, present) is not { } newest)
+            if (ClusterRecordStore.Newer(_record, present) is not { } newest)
                 return null;
             RecordedMachine[] removed = removedIn(newest);
             if (newest.Revision != _record?.Revision || !removed.SequenceEqual(_removed))

@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Tenet.CommandLine;
 using Tenet.Hosting.Settings;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 using FlagKind = Tenet.Hosting.Settings.FlagKind;
 
 namespace Tenet.App.Setup;

@@ -7,7 +7,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Offline.Plans;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 using Tenet.Server.Plans;
 using Tenet.Server.Startup;
 using Tenet.State.Backends;
@@ -45,7 +45,7 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
 
     private Machine Machine => installation.Machine;
 
-    private MemberOptions Staged => installation.Member with { DataDirectory = Path.Combine(installation.Member.DataDirectory, FoundingFiles.StagingName) };
+    private MemberOptions Staged => installation.Member with { DataDirectory = Path.Combine(installation.Member.DataDirectory, DataFiles.Staging) };
 
     /// <exception cref="IOException">No cluster may be founded, or the restore has failed.</exception>
     public async Task RunAsync(CancellationToken cancellation)
@@ -53,7 +53,9 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         _environment = new() { Files = OsFileSystem.Instance, Log = log, Random = new SeededRandom(0), Archive = Machine.Options.Archive, StartCancellation = cancellation };
         if (Machine.Options.Archive is { } store)
             _archive = new ArchiveHandover(new ArchiveObjects(store), Timelines.Read(new ArchiveObjects(store), cancellation), log);
-        await new PlannedStart(installation.Member, _environment, this).TryAsync(new FoundingFiles(installation.Member, _environment).HasDatabase, removedId: 0);
+        Placement found = await new PlannedStart(installation.Member, _environment, this).TryAsync(new FoundingFiles(installation.Member, _environment).HasDatabase, removedId: 0);
+        if (found is Placement.Wait wait)
+            throw new IOException(wait.Reason);
     }
 
     public Task<ClusterPlan> ReadAsync(CancellationToken cancellation) =>
@@ -148,7 +150,7 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
 
         // What an earlier drill has left here may have a higher revision, and still know less.
         bool isStranger = archived?.Ca is not null && attempt is null && !_archive!.Has(Machine.Files.Mark?.ClusterId ?? 0);
-        ClusterRecord? newest = RecordChanges.Newer(RecordChanges.Newer(restored, archived), isStranger ? null : own);
+        ClusterRecord? newest = ClusterRecordStore.Newer(ClusterRecordStore.Newer(restored, archived), isStranger ? null : own);
         await Predecessor.RequireStoppedAsync(Machine, newest, cancellation);
         if (archived is null && newest?.Ca is not null && (own is null || attempt is not null || own.Revision < newest.Revision))
             Remarks.Add("The CA and the certificates are those of the backup's moment. Repeat each later 'tenetctl user revoke', 'ca rotate' and 'ca retire'.");

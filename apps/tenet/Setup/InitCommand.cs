@@ -8,7 +8,8 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
 using Tenet.Offline.Commands;
 using Tenet.Offline.Plans;
-using Tenet.Server.Pki;
+using Tenet.Server;
+using Tenet.Server.Features.Pki;
 using Tenet.Server.Plans;
 
 namespace Tenet.App.Setup;
@@ -100,7 +101,7 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
     {
         PkiDirectory files = installation.Machine.Files;
         bool hadKeys = files.Read(MachineLayout.ArchiveKeys) is not null;
-        string copy = Path.Combine(installation.Member.DataDirectory, "member.restoring-db.given");
+        string copy = Path.Combine(installation.Member.DataDirectory, $"{DataFiles.RestoreSource}.given");
         try
         {
             ArchiveAccess.Require(installation.Machine.Options.Archive, invocation.Cancellation);

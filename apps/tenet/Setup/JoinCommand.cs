@@ -3,7 +3,7 @@ using Tenet.App.Machines;
 using Tenet.CommandLine;
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 using Tenet.Server.Plans;
 
 namespace Tenet.App.Setup;

@@ -2,7 +2,7 @@ using Tenet.App.Machines;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Setup;
 

@@ -3,7 +3,6 @@ using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Server;
-using Tenet.Server.Startup;
 
 namespace Tenet.App.Setup;
 
@@ -62,7 +61,7 @@ internal sealed class ResetCommand(FlagSet flags)
     {
         // Without a configuration, these directories may be those of a member from flags. Only the files of an interrupted command show otherwise.
         string pki = Path.Combine(_setup.Directory, MachineLayout.Pki);
-        bool isInterrupted = File.Exists(Path.Combine(_setup.DataDirectory, FoundingFiles.TokenName));
+        bool isInterrupted = File.Exists(Path.Combine(_setup.DataDirectory, DataFiles.FoundingToken));
         if (!installation.IsConfigured && !isInterrupted && !File.Exists(Path.Combine(pki, MachineLayout.Mark)))
             return [];
         IEnumerable<string> data = installation.IsConfigured ? DataOf(installation.Member) : Entries(_setup.DataDirectory, "member.*").Where(_ => isInterrupted);
@@ -76,7 +75,7 @@ internal sealed class ResetCommand(FlagSet flags)
         if (!Path.IsPathRooted(member.DataDirectory) || !Path.IsPathRooted(member.EffectiveWalDirectory))
             throw new IOException("cannot tell where the data is: write data-dir and wal-dir into the configuration as absolute paths");
         string[] logs = member.WalDirectory?.TrimEnd('/') is { } log ? [log, log + ".removed", .. Entries(Path.GetDirectoryName(log), $"{Path.GetFileName(log)}.damaged-*")] : [];
-        return [.. logs, .. Entries(member.DataDirectory, "member.*"), .. Entries(member.DataDirectory, $"{DamageReport.FileName}.*")];
+        return [.. logs, .. Entries(member.DataDirectory, "member.*"), .. Entries(member.DataDirectory, $"{DataFiles.DamageReport}.*")];
     }
 
     /// <summary>The pattern <c>name.*</c> also finds <c>name</c>.</summary>

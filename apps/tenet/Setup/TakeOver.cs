@@ -9,8 +9,9 @@ using Tenet.Offline.Commands;
 using Tenet.Offline.Standbys;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
+using Tenet.Server.Features.Pki;
+using Tenet.Server.Features.Sites;
 using Tenet.Server.Peers;
-using Tenet.Server.Pki;
 using Tenet.Server.Plans;
 using Tenet.State.Backends;
 using Tenet.State.Members;
@@ -103,7 +104,7 @@ internal sealed class TakeOver
     private void Supersede(Machine machine, TimelineOrigin origin)
     {
         using Backend database = Backend.Open(_environment.Files, _restore.Staged.BackendPath, new BackendOptions { ReadOnly = true });
-        ClusterRecord record = RecordChanges.Newer(new ClusterRecordStore(database).Current, machine.Files.Record)
+        ClusterRecord record = ClusterRecordStore.Newer(new ClusterRecordStore(database).Current, machine.Files.Record)
             ?? throw new IOException("this machine has no copy of the cluster's record");
         RecordedMachine own = machine.Entry(record.Ca);
         ulong cluster = Convert.ToUInt64(origin.Cluster, 16);

@@ -20,7 +20,7 @@ internal static class Advice
 
     /// <summary>A member that needs an operator may hold the last copy of some writes, so it must not get the usual advice to empty its directory.</summary>
     public static Finding InViewOf(DamageReport? healing, Finding finding) => healing?.State == HealingState.NeedsOperator
-        ? finding with { Advice = finding.Advice.Replace(ReplaceMember, $"Follow the advice for {DamageReport.FileName}.", StringComparison.Ordinal) }
+        ? finding with { Advice = finding.Advice.Replace(ReplaceMember, $"Follow the advice for {DataFiles.DamageReport}.", StringComparison.Ordinal) }
         : finding;
 
     /// <summary>Advice that needs a snapshot also says how to get one from this directory.</summary>

@@ -5,7 +5,6 @@ using Tenet.Offline.Output;
 using Tenet.Raft;
 using Tenet.Server;
 using Tenet.Wal;
-using FoundingFiles = Tenet.Server.Startup.FoundingFiles;
 
 namespace Tenet.Utl.Doctor;
 
@@ -76,15 +75,15 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
         {
             if (name == "proxy")
                 findings.Error("directories", Path.Combine(directory.Root, name), "a directory of an etcd 2 proxy", "Members do not start while it is there. Move it elsewhere.");
-            else if (name == DamageReport.FileName && DamageReport.Read(files, directory.Root) is { } damage)
+            else if (name == DataFiles.DamageReport && DamageReport.Read(files, directory.Root) is { } damage)
                 findings.Error("directories", Path.Combine(directory.Root, name), Healing(damage), Advice.Healing(damage));
-            else if (name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
+            else if (name.StartsWith(DataFiles.DamagedPrefix, StringComparison.Ordinal))
                 findings.Warning("directories", Path.Combine(directory.Root, name), SetAside(Path.Combine(directory.Root, name)), Advice.SetAside);
-            else if (name.StartsWith(SalvageAdvice.Prefix, StringComparison.Ordinal))
+            else if (name.StartsWith(DataFiles.SalvagedPrefix, StringComparison.Ordinal))
                 findings.Notice("directories", Path.Combine(directory.Root, name), "the source or the result of a salvage", "Delete it when the member serves, and nobody needs it.");
-            else if (name == FoundingFiles.RemovedName)
+            else if (name == DataFiles.Removed)
                 findings.Notice("directories", Path.Combine(directory.Root, name), "the data that this member had before it joined again", "Delete it if you need the space.");
-            else if (FoundingFiles.IsOwn(name))
+            else if (DataFiles.IsOfFounding(name))
                 findings.Notice("directories", Path.Combine(directory.Root, name), "a founding or a restore has not finished", "Leave it. The next start goes on with it.");
             else if (name is not ("member" or ".touch"))
                 findings.Notice("directories", Path.Combine(directory.Root, name), Advice.UnknownFile, Advice.MoveFile);

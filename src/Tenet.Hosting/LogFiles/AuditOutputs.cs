@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Tenet.Foundation.Processes;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 
 namespace Tenet.Hosting.LogFiles;
 

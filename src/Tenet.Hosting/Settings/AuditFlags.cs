@@ -1,6 +1,6 @@
 using System.Text;
 using Tenet.Hosting.LogFiles;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 
 namespace Tenet.Hosting.Settings;
 

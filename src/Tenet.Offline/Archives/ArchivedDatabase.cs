@@ -3,7 +3,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Offline.Output;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 
 namespace Tenet.Offline.Archives;
 

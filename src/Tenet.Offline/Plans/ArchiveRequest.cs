@@ -7,7 +7,6 @@ using Tenet.Offline.Archives;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
 using Tenet.Server;
-using Tenet.Server.Archiving;
 using Tenet.Server.Plans;
 using Tenet.Server.Startup;
 
@@ -63,7 +62,7 @@ internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRe
     /// <summary>The reader is not disposed, because the member goes on with its store.</summary>
     private ArchiveReader Open(MemberOptions options, MemberEnvironment environment)
     {
-        ArchiveObjects objects = Source ?? MemberArchive.Open(options, environment) ?? throw new IOException("there is no archive to restore from: set --backup-url");
+        ArchiveObjects objects = Source ?? environment.OpenArchive(options) ?? throw new IOException("there is no archive to restore from: set --backup-url");
         return new(objects, environment.Files, NamedIn(Timelines.Read(objects, environment.StartCancellation)), environment.Log, environment.StartCancellation);
     }
 

@@ -2,7 +2,7 @@ using Tenet.Offline.Snapshots;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.State.Auth;
 using Tenet.State.Mvcc;
 

@@ -2,7 +2,7 @@ using Tenet.Bolt.Inspection;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Snapshots;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.State.Apply;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;

@@ -1,8 +1,8 @@
 using Tenet.Foundation.Files;
 using Tenet.Offline.Snapshots;
 using Tenet.Raft;
+using Tenet.Server.Features.Journal;
 using Tenet.Server.Messages;
-using Tenet.Server.Times;
 using Tenet.Wal.Reading;
 
 namespace Tenet.Offline.Salvage;

@@ -4,7 +4,7 @@ using Tenet.Bolt.Inspection;
 using Tenet.Foundation.Files;
 using Tenet.Raft;
 using Tenet.Server.Apply;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;
 

@@ -1,7 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.State.Apply;
 using Tenet.State.Backends;
 using Tenet.State.Members;

@@ -25,7 +25,7 @@ namespace Tenet.Offline.Snapshots;
 internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine progress)
 {
     /// <summary>A database that is made in the data directory to restore it from. It is moved into place, not copied.</summary>
-    public const string SourceDatabase = "member.restoring-db";
+    public const string SourceDatabase = DataFiles.RestoreSource;
 
     public const string HashIsMissing = "snapshot missing hash but --skip-hash-check=false";
 
@@ -103,9 +103,9 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     }
 
     /// <summary>What an interrupted restore, a planned start, a healing or a salvage leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
-    private static bool IsLeftover(string name) => name is "member" + Building || name.StartsWith(SourceDatabase, StringComparison.Ordinal) || FoundingFiles.IsOwn(name)
-        || name.StartsWith(DamageReport.FileName, StringComparison.Ordinal) || name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal)
-        || name.StartsWith(SalvageAdvice.Prefix, StringComparison.Ordinal);
+    private static bool IsLeftover(string name) => name is "member" + Building || name.StartsWith(SourceDatabase, StringComparison.Ordinal) || DataFiles.IsOfFounding(name)
+        || name.StartsWith(DataFiles.DamageReport, StringComparison.Ordinal) || name.StartsWith(DataFiles.DamagedPrefix, StringComparison.Ordinal)
+        || name.StartsWith(DataFiles.SalvagedPrefix, StringComparison.Ordinal);
 
     /// <summary>True if <c>member</c> has only the empty directory that a start makes before it waits for its disk.</summary>
     private static bool IsUnused(IFileSystem files, DataDirectory target) =>

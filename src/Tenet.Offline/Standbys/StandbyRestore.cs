@@ -5,7 +5,8 @@ using Tenet.Foundation.Text;
 using Tenet.Offline.Plans;
 using Tenet.Offline.Snapshots;
 using Tenet.Server;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
+using Tenet.Server.Features.Sites;
 using Tenet.Server.Startup;
 using Tenet.Server.Telemetry;
 using Tenet.State.Alarms;
@@ -27,7 +28,7 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
     /// <summary>Has the directories in which the new data is built.</summary>
     public MemberOptions Staged { get; } = options with
     {
-        DataDirectory = Path.GetFullPath(Path.Combine(options.DataDirectory, FoundingFiles.StagingName)),
+        DataDirectory = Path.GetFullPath(Path.Combine(options.DataDirectory, DataFiles.Staging)),
         WalDirectory = options.WalDirectory is { } log ? log.TrimEnd('/') + ".staging" : null,
     };
 
@@ -54,7 +55,7 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
             await RestoreAsync(standby, note);
         }
 
-        Replace(options.MemberDirectory, Path.Combine(options.DataDirectory, FoundingFiles.RemovedName));
+        Replace(options.MemberDirectory, Path.Combine(options.DataDirectory, DataFiles.Removed));
     }
 
     public void PutInPlace()
@@ -114,7 +115,7 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
 
     private async Task<string> RootOfAsync(string cluster)
     {
-        string? Read() => MemberArchive.Open(options, environment) is { } archive ? Timelines.Read(archive, environment.StartCancellation).Find(cluster)?.Root : null;
+        string? Read() => environment.OpenArchive(options) is { } archive ? Timelines.Read(archive, environment.StartCancellation).Find(cluster)?.Root : null;
         try
         {
             return await Task.Run(Read).WaitAsync(ArchiveTimeout) ?? cluster;

@@ -16,8 +16,8 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
             ? null
             : Start(InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken));
 
-    /// <exception cref="MemberStartException">The options contradict each other, or the member exists already; the text is etcd's.</exception>
-    public async Task<ClusterStart> FoundAsync()
+    /// <exception cref="MemberStartException">The options contradict each other; the text is etcd's.</exception>
+    public async Task<Placement> FoundAsync()
     {
         IReadOnlyList<InitialMember> founders = options.InitialCluster;
         string token = options.InitialClusterToken;
@@ -41,7 +41,8 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
             throw new MemberStartException($"initial cluster {InitialMap.Text(founders)} has duplicate url");
 
         InitialMap map = InitialMap.Of(founders, options.Name, token);
-        await RequireNewAsync(map);
+        if (await FindEarlierRunAsync(map) is { } earlier)
+            return earlier;
         if (environment.Discovery is { } discovery)
         {
             environment.Log.Info("Bootstrapping cluster using v3 discovery.");
@@ -51,17 +52,17 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
             map = InitialMap.Of(founders, options.Name, token);
         }
 
-        return Start(map);
+        return new Placement.NewLog(Start(map));
     }
 
     private static ClusterStart Start(InitialMap map) => new(new MemberId(map.Self.Id), map.ClusterId, map.Members, []);
 
     /// <summary>
-    /// Refuses to found the cluster again after this member's disk was lost: it would have forgotten its votes. A member that has started before has
+    /// The cluster must not be founded again after this member's disk was lost: it would have forgotten its votes. A member that has started before has
     /// client URLs in the peers' member list. It is found there by id, or by peer URLs if it was replaced and has another id. If no peer knows of it,
     /// the member starts, and with self-healing it stays silent until enough peers have answered.
     /// </summary>
-    private async Task RequireNewAsync(InitialMap map)
+    private async Task<Placement.HasRun?> FindEarlierRunAsync(InitialMap map)
     {
         (PeerMembership? Cluster, Exception? _)[] answers = await Task.WhenAll(map.OtherUrls.Select(url =>
             _questions.FirstAsync([url], options.BootstrapTimeout, static (client, address, token) => client.GetMembersAsync(address, token), null, default)));
@@ -70,8 +71,10 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
             ClusterMember? self = cluster.Members.FirstOrDefault(member => member.Id == map.Self.Id)
                 ?? (cluster.ClusterId == map.ClusterId ? cluster.Members.FirstOrDefault(member => member.PeerUrls.SequenceEqual(map.Self.PeerUrls)) : null);
             if (self is { ClientUrls.Count: > 0 })
-                throw ClusterJoin.AlreadyStarted(self, cluster, map.OtherUrls);
+                return Placement.HasRun.As(self, cluster, map.OtherUrls);
         }
+
+        return null;
     }
 
     /// <summary>Checks that this member's URLs in the initial cluster are the ones that it advertises.</summary>

@@ -18,7 +18,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
     private readonly PeerQuestions _questions = new(environment);
 
     /// <exception cref="MemberStartException">The cluster cannot be found, does not know this member, or does not fit; the text is etcd's.</exception>
-    public async Task<ClusterStart> JoinAsync()
+    public async Task<Placement> JoinAsync()
     {
         if (options.InitialCluster.All(member => member.Name != options.Name))
             throw new MemberStartException($"couldn't find local name \"{options.Name}\" in the initial cluster configuration");
@@ -27,31 +27,16 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
         if (environment.Discovery is not null)
             throw new MemberStartException("discovery URL should not be set when joining existing initial cluster");
 
-        InitialMap map = InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken);
-        (PeerMembership cluster, MemberId self) = await FindSelfAsync(map);
+        return await FindSelfAsync(InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken));
+    }
+
+    private async Task<Placement> JoinAsAsync(PeerMembership cluster, MemberId self)
+    {
         if (!await SpeaksSameVersionAsync(cluster, self))
             throw new MemberStartException("incompatible with current running cluster");
         if (cluster.Members.Count(static member => member.IsLearner) > options.MaxLearners)
             throw new MemberStartException("membership: too many learner members in cluster");
-        return new ClusterStart(self, cluster.ClusterId, [], [.. cluster.Members.Where(member => member.Id != self)]);
-    }
-
-    /// <summary>The cluster lists this member as one that has started before, but its data directory is empty. The text is etcd's.</summary>
-    internal static MemberStartException AlreadyStarted(ClusterMember self, PeerMembership cluster, IEnumerable<string> otherUrls)
-    {
-        string problem = $"member {self.HexId} has already been bootstrapped";
-        return new MemberStartException(problem)
-        {
-            Damage = new DamageReport
-            {
-                Damage = $"{problem}, but its data directory has no log",
-                MemberId = self.Id,
-                ClusterId = cluster.ClusterId,
-                PeerUrls = [.. otherUrls.Union(cluster.Members.Where(member => member.Id != self.Id).SelectMany(static member => member.PeerUrls))],
-                IsEmpty = true,
-                State = HealingState.WaitingForDisk,
-            },
-        };
+        return new Placement.NewLog(ClusterStart.Joining(self, cluster.ClusterId, cluster.Members));
     }
 
     /// <summary>
@@ -59,7 +44,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
     /// or may still list a removed member at the same URLs. Starting under an ID that has run would be unsafe, because its votes and the entries that
     /// it acknowledged are lost.
     /// </summary>
-    private async Task<(PeerMembership Cluster, MemberId Self)> FindSelfAsync(InitialMap map)
+    private async Task<Placement> FindSelfAsync(InitialMap map)
     {
         List<(string Url, PeerMembership Answer)> answers = await GatherAsync(
             map.OtherUrls,
@@ -90,11 +75,11 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
         foreach ((ClusterMember self, PeerMembership cluster) in found)
         {
             if (!started.Contains(self.Id))
-                return (cluster, new MemberId(self.Id));
+                return await JoinAsAsync(cluster, new MemberId(self.Id));
         }
 
         if (found is [var first, ..])
-            throw AlreadyStarted(first.Self, first.Cluster, map.OtherUrls);
+            return Placement.HasRun.As(first.Self, first.Cluster, map.OtherUrls);
         throw mismatch
             ?? new MemberStartException("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
     }

@@ -38,10 +38,7 @@ internal static class DataDirectory
         {
             isMember |= name == "member";
             isProxy |= name == "proxy";
-            if (name is not ("member" or "proxy" or Probe or DamageReport.FileName or DamageReport.FileName + ".tmp")
-                && !FoundingFiles.IsOwn(name)
-                && !name.StartsWith(SalvageAdvice.Prefix, StringComparison.Ordinal)
-                && !name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
+            if (name is not ("member" or "proxy" or Probe) && !DataFiles.IsExpected(name))
             {
                 environment.Log.Warn(
                     "found invalid file under data directory",

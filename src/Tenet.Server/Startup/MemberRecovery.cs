@@ -31,7 +31,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     };
     private readonly SnapshotFiles _snapshots = new(environment.Files, options.SnapshotDirectory, environment.Log);
 
-    private string CheckpointPath => Path.Combine(options.MemberDirectory, CheckpointOptions.FileName);
+    private string CheckpointPath => Path.Combine(options.MemberDirectory, DataFiles.Checkpoint);
 
     /// <summary>Deletes what a crash has left of files that were being written.</summary>
     public void RemoveLeftovers() => _snapshots.RemoveLeftovers();
@@ -265,7 +265,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         $"--force-new-cluster cannot use this directory: its log ends at index {last}, before the database's index {applied}. "
         + $"Make a new cluster from the database instead: tenetutl snapshot restore {options.BackendPath} --skip-hash-check --data-dir <new directory>");
 
-    private static MemberStartException Damaged(string what) => new(what) { Damage = new DamageReport { Damage = what, KeepsLog = true } };
+    private static MemberStartException Damaged(string what) => new(what) { IsDatabaseLost = true };
 
     private Backend OpenBackend()
     {
@@ -349,7 +349,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         }
 
         if (members.WasRemoved(metadata.NodeID))
-            throw new MemberStartException(MemberRemovedException.Line);
+            throw new MemberStartException(MemberRemovedException.Line) { WasRemoved = true };
         if (members.Find(metadata.NodeID) is { Name.Length: > 0 } self && self.Name != options.Name)
         {
             environment.Log.Warn(

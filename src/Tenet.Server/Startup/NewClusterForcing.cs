@@ -13,8 +13,6 @@ namespace Tenet.Server.Startup;
 /// </summary>
 internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILog log)
 {
-    public const string DefaultPeerUrl = "http://localhost:2380";
-
     /// <summary>Appends the changes to the log and to the entries.</summary>
     /// <returns>The hard state to begin with: everything in the log is committed.</returns>
     public HardState Force(WriteAheadLog wal, HardState hardState, List<Entry> entries, ulong consistentIndex)
@@ -79,7 +77,7 @@ internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILo
     {
         if (!ids.TryGetValue(memberId, out bool isLearner))
         {
-            byte[] context = MemberJson.Write(new ClusterMember(memberId, [DefaultPeerUrl], false, "", []));
+            byte[] context = MemberJson.Write(new ClusterMember(memberId, [MemberOptions.DefaultPeerUrl], false, "", []));
             yield return new ConfChange(null, ConfChangeType.AddNode, memberId, context);
         }
 

@@ -25,6 +25,9 @@ internal sealed class ClusterRecordStore(Backend backend)
     /// <summary>Null if there is none. Nobody may change the object.</summary>
     public ClusterRecord? Current => _current;
 
+    /// <summary>The record never goes back, so a restore of the data brings back neither a retired CA nor a revoked token.</summary>
+    public static ClusterRecord? Newer(ClusterRecord? applied, ClusterRecord? copy) => copy?.Revision > (applied?.Revision ?? 0) ? copy : applied;
+
     /// <summary>The change is a field beside the request, where no client can put anything.</summary>
     public static InternalRaftRequest RequestFor(RecordChange change)
     {

@@ -4,7 +4,7 @@ using Tenet.App.Machines;
 using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Tests.Machines;
 

@@ -5,7 +5,7 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
 using Tenet.Server.Auth;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 using Tenet.State.Auth;
 using Tenet.State.Auth.Passwords;
 

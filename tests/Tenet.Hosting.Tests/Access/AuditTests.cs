@@ -6,7 +6,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.V3lockpb;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 using static Tenet.Hosting.Tests.Access.GuardedMember;
 
 namespace Tenet.Hosting.Tests.Access;

@@ -5,7 +5,7 @@ using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server;
-using Tenet.Server.Audit;
+using Tenet.Server.Features.Audit;
 
 namespace Tenet.Hosting.Tests.Access;
 

@@ -1,11 +1,15 @@
 using System.Globalization;
 using System.Text;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
+using Tenet.Rpc;
+using Tenet.Server;
+using Tenet.Server.Services;
 
 namespace Tenet.Interop.Tests.History;
 
@@ -16,6 +20,32 @@ public sealed class RandomHistoryTests
 
     [InteropFact]
     public Task A_random_history_gives_the_same_answers() => CompareAsync(Binaries.NewEtcd, 20_261_122);
+
+    [InteropFact]
+    public async Task A_member_with_an_empty_list_of_features_gives_the_same_answers()
+    {
+        using Scratch scratch = new();
+        await using ServerProcess etcd = await ServerProcess.StartAsync(Binaries.NewEtcd, scratch["etcd"]);
+
+        string[] peerUrls = [ServerProcess.PeerUrl];
+        MemberOptions options = new()
+        {
+            Name = "core",
+            DataDirectory = scratch["core"],
+            InitialCluster = [new InitialMember("core", peerUrls)],
+            AdvertisePeerUrls = peerUrls,
+            AdvertiseClientUrls = ["http://127.0.0.1:2379"],
+        };
+        MemberEnvironment environment = new() { Files = OsFileSystem.Instance, Random = new SeededRandom(1) };
+        await using var member = await Server.Member.StartAsync(options, environment, new MemberFeatures { IsEmpty = true });
+        await member.Ready;
+        var methods = ServiceMethods.Of(member);
+        Assert.Equal(["/tenetpb.Status/Report", "/tenetpb.Usage/Events"], methods.Select(static method => method.Path).Where(static path => path.Contains("tenetpb", StringComparison.Ordinal)));
+
+        await using GrpcServer server = await GrpcServer.StartAsync(new() { Listeners = [new RpcListener("http://127.0.0.1:0")], Methods = methods, Metrics = environment.Metrics });
+        using EtcdClient client = new(new Uri(server.Urls[0]).Port);
+        await CompareAsync(etcd.Client, client, "the core alone", 82);
+    }
 
     /// <summary>TENET_HISTORY_SEED chooses another seed.</summary>
     [InteropFact]
@@ -34,7 +64,12 @@ public sealed class RandomHistoryTests
         using Scratch scratch = new();
         await using ServerProcess etcd = await ServerProcess.StartAsync(reference, scratch["etcd"]);
         await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"]);
-        ServerPair pair = new(etcd, subject);
+        await CompareAsync(etcd.Client, subject.Client, $"{subject.Binary}", seed);
+    }
+
+    private static async Task CompareAsync(EtcdClient etcd, EtcdClient subject, string subjectName, ulong seed)
+    {
+        ServerPair pair = new(etcd, subject, subjectName);
         SeededRandom random = new(seed);
         RandomRequests requests = new(random);
         long compacted = 0;
@@ -45,7 +80,7 @@ public sealed class RandomHistoryTests
             compacted = await StepAsync(pair, requests, random, compacted);
         }
 
-        Assert.Equal(await etcd.Client.SummaryAsync(), await subject.Client.SummaryAsync());
+        Assert.Equal(await etcd.SummaryAsync(), await subject.SummaryAsync());
         Assert.Equal(await HistoryAsync(etcd, compacted, pair.Revision), await HistoryAsync(subject, compacted, pair.Revision));
     }
 
@@ -92,9 +127,9 @@ public sealed class RandomHistoryTests
     }
 
     /// <summary>All events since the compaction, as a watch from there tells them.</summary>
-    private static async Task<string> HistoryAsync(ServerProcess server, long from, long to)
+    private static async Task<string> HistoryAsync(EtcdClient server, long from, long to)
     {
-        using GrpcStream<WatchRequest, WatchResponse> watch = server.Client.Watch();
+        using GrpcStream<WatchRequest, WatchResponse> watch = server.Watch();
         watch.Send(new WatchRequest { CreateRequest = new() { Key = EtcdClient.Zero, RangeEnd = EtcdClient.Zero, StartRevision = Math.Max(1, from), PrevKv = true } });
         StringBuilder events = new();
         for (long seen = 0; seen < to;)

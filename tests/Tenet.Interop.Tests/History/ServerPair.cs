@@ -7,13 +7,18 @@ using Tenet.Protocol.Mvccpb;
 namespace Tenet.Interop.Tests.History;
 
 /// <summary>Sends each request to both servers and demands one answer.</summary>
-internal sealed class ServerPair(ServerProcess etcd, ServerProcess subject)
+internal sealed class ServerPair(EtcdClient etcd, EtcdClient subject, string subjectName)
 {
     private static readonly string[] FoundAtApply =
     [
         "etcdserver: key not found", "etcdserver: requested lease not found",
         "etcdserver: mvcc: required revision has been compacted", "etcdserver: mvcc: required revision is a future revision",
     ];
+
+    public ServerPair(ServerProcess etcd, ServerProcess subject)
+        : this(etcd.Client, subject.Client, $"{subject.Binary}")
+    {
+    }
 
     /// <summary>Said in front of what a failed comparison says.</summary>
     public string Place { get; set; } = "";
@@ -27,13 +32,13 @@ internal sealed class ServerPair(ServerProcess etcd, ServerProcess subject)
     public async Task CallAsync<T>(IMessage request, Func<EtcdClient, Task<GrpcReply<T>>> call)
         where T : class, IMessage<T>
     {
-        Task<GrpcReply<T>> left = call(etcd.Client);
-        Task<GrpcReply<T>> right = call(subject.Client);
+        Task<GrpcReply<T>> left = call(etcd);
+        Task<GrpcReply<T>> right = call(subject);
         await Task.WhenAll(left, right);
         Last = (request, left.Result.Message is null);
         string expected = Show(request, left.Result);
         string actual = Show(request, right.Result);
-        Assert.True(expected == actual, $"{Place}: {request}\n--- etcd\n{expected}\n--- {subject.Binary}\n{actual}");
+        Assert.True(expected == actual, $"{Place}: {request}\n--- etcd\n{expected}\n--- {subjectName}\n{actual}");
     }
 
     private string Show<T>(IMessage request, GrpcReply<T> reply)

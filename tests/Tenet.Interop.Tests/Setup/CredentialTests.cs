@@ -10,7 +10,8 @@ using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
+using Tenet.Server.Records;
 using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Setup;

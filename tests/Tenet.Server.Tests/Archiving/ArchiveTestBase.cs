@@ -8,6 +8,7 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Offline.Archives;
 using Tenet.Offline.Output;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Tests.Support;
@@ -54,9 +55,9 @@ public abstract class ArchiveTestBase
         return double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture);
     }
 
-    private protected static BackupStatusResponse Status(TestMember member) => member.Run(member.Member.Backup.Status(new BackupStatusRequest(), member.Call));
+    private protected static BackupStatusResponse Status(TestMember member) => member.Run(member.Member.CallAsync(Routes.BackupStatus, new BackupStatusRequest(), member.Call));
 
-    private protected static BackupCopyResponse CopyNow(TestMember member) => member.Run(member.Member.Backup.Copy(new BackupCopyRequest(), member.Call));
+    private protected static BackupCopyResponse CopyNow(TestMember member) => member.Run(member.Member.CallAsync(Routes.BackupCopy, new BackupCopyRequest(), member.Call));
 
     /// <summary>Puts values of the key <c>k</c>, each into an object of its own.</summary>
     /// <returns>For each value, a time at which it was current.</returns>
@@ -75,7 +76,7 @@ public abstract class ArchiveTestBase
 
     /// <summary>Has a member read a past state from its archive, as for a client.</summary>
     private protected static IAsyncEnumerable<ArchivedRangeResponse> Past(TestMember member, ArchiveTarget target, CancellationToken cancellation = default) =>
-        member.Member.Engine.Tasks.Archive!.Past.ReadAsync(
+        member.Member.Features.Archive!.Past.ReadAsync(
             target, null, member.Member.Engine.Data.Store.CurrentRevision, new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) }, cancellation);
 
     /// <summary>The revision and the keys of such a state.</summary>

@@ -4,7 +4,8 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Errors;
+using Tenet.Server.Features.Archive;
+using Tenet.Server.Features.Journal;
 using Tenet.Server.Gate;
 using Tenet.Server.Requests;
 using Tenet.Server.Tests.Support;
@@ -118,10 +119,10 @@ public sealed class ChangesTests : ArchiveTestBase
         Assert.Equal(["4 k v2>v3", "5 k ->"], live.Events);
         Assert.Equal(3, live.Responses[^1].AfterRevision);
         Assert.Equal(2, Of(member, new ChangesRequest(Request(0, 2)) { IsLiveOnly = true }).Responses[^1].AfterRevision);
-        Assert.Equal(HistoryErrors.NoArchive, Refusal(member, Request(2)));
-        Assert.Equal(HistoryErrors.NoArchive, Refusal(member, Request(0, 3)));
+        Assert.Equal(ArchiveErrors.NoArchive, Refusal(member, Request(2)));
+        Assert.Equal(ArchiveErrors.NoArchive, Refusal(member, Request(0, 3)));
         Assert.Equal(EtcdErrors.FutureRevision, Refusal(member, Request(0, 6)));
-        Assert.Equal(HistoryErrors.NegativeRevision, Refusal(member, Request(-1)));
+        Assert.Equal(JournalErrors.NegativeRevision, Refusal(member, Request(-1)));
     }
 
     [Fact]
@@ -151,7 +152,7 @@ public sealed class ChangesTests : ArchiveTestBase
         Assert.Equal(EtcdErrors.UserNameIsEmpty, Refusal(member, Request()));
 
         Authorization access = member.Member.Engine.Requests.Access;
-        OpenCalls open = new(access, audit: null);
+        OpenCalls open = new(access, hooks: new());
         using OpenCalls.Call stream = open.Add(Routes.Changes, Request(), user);
         AuthView restricted = access.View;
         member.Run(member.Member.Auth.UserGrantRole(new AuthUserGrantRoleRequest { User = "u", Role = "root" }, root));

@@ -1,5 +1,5 @@
 using Tenet.Archive;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.SelfHealing;
 

@@ -4,7 +4,7 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests.Archiving;

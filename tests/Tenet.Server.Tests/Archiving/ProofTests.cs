@@ -115,7 +115,7 @@ public sealed class ProofTests : ArchiveTestBase
             Assert.Equal((1, copied), (Metric(member, "failing"), Metric(member, "last_copy_timestamp_seconds")));
         }
 
-        Assert.Contains("refuses this object", member.Refused(() => member.Member.Backup.Copy(new BackupCopyRequest(), member.Call)).Message, StringComparison.Ordinal);
+        Assert.Contains("refuses this object", member.Refused(() => member.Member.CallAsync(Routes.BackupCopy, new BackupCopyRequest(), member.Call)).Message, StringComparison.Ordinal);
         store.RefusesWrite = null;
         Assert.Equal(11, CopyNow(member).Copy.Revision);
         Assert.Equal(0, Metric(member, "failing"));
@@ -142,7 +142,7 @@ public sealed class ProofTests : ArchiveTestBase
         PutSpaced(member, "a");
         Disk.CapacityBytes = Disk.OccupiedBytes + (10 << 20);
         PutSpaced(member, "b");
-        Assert.Contains("free in /archive", member.Refused(() => member.Member.Backup.Copy(new BackupCopyRequest(), member.Call)).Message, StringComparison.Ordinal);
+        Assert.Contains("free in /archive", member.Refused(() => member.Member.CallAsync(Routes.BackupCopy, new BackupCopyRequest(), member.Call)).Message, StringComparison.Ordinal);
         PutSpaced(member, "c");
         Assert.Contains(Catalog().Entries, static each => each.Last.Revision == 4);
     }
@@ -167,8 +167,8 @@ public sealed class ProofTests : ArchiveTestBase
         member.RunFor(2 * Interval);
         EtcdError[] refusals =
         [
-            member.Refused(() => member.Member.Gate.Unary<BackupStatusRequest, BackupStatusResponse>(Routes.BackupStatus, member.Member.Backup.Status)(new(), member.Call)),
-            member.Refused(() => member.Member.Gate.Unary<BackupCopyRequest, BackupCopyResponse>(Routes.BackupCopy, member.Member.Backup.Copy)(new(), member.Call)),
+            member.Refused(() => member.Member.CallAsync(Routes.BackupStatus, new(), member.Call)),
+            member.Refused(() => member.Member.CallAsync(Routes.BackupCopy, new(), member.Call)),
         ];
         Assert.All(refusals, static refusal => Assert.Equal("etcdserver: user name is empty", refusal.Message));
     }

@@ -6,10 +6,11 @@ using Tenet.Foundation.Text;
 using Tenet.Offline.Archives;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.Server.Startup;
 using Tenet.Server.Tests.Support;
 
@@ -86,7 +87,7 @@ public sealed class TimelineTests : ArchiveTestBase
         {
             CollectingWriter<ArchivedRangeResponse, ArchivedRangeResponse> responses = new(static each => each);
             request.Key = ByteString.CopyFromUtf8("k");
-            third.Run(third.Member.ArchivedRanges.ArchivedRange(request, responses, third.Call));
+            third.Run(third.Member.CallAsync(Routes.ArchivedRange, request, responses, third.Call));
             return responses.Items;
         }
     }

@@ -1,5 +1,6 @@
 using Tenet.Foundation.Randomness;
-using Tenet.Server.Archiving;
+using Tenet.Protocol.Calls;
+using Tenet.Server.Features.Archive;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.Support;
 
@@ -190,9 +191,9 @@ public sealed class WriterTests : ArchiveTestBase
         cluster.RunFor(intervalsAway * Interval);
         MoveLeader(cluster, leader);
         cluster.RunFor(2 * Interval);
-        Assert.Empty(cluster.Run(leader.Running.Backup.Status(new(), cluster.Call)).Problems);
+        Assert.Empty(cluster.Run(leader.Running.CallAsync(Routes.BackupStatus, new(), cluster.Call)).Problems);
         cluster.Put(leader, "k", "v");
-        Assert.Equal(2, cluster.Run(leader.Running.Backup.Copy(new(), cluster.Call)).Copy.Revision);
+        Assert.Equal(2, cluster.Run(leader.Running.CallAsync(Routes.BackupCopy, new(), cluster.Call)).Copy.Revision);
         Assert.Empty(Verify().Problems);
     }
 

@@ -148,12 +148,12 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     }
 
     /// <summary>True if it serves, and knows of no damage.</summary>
-    public bool IsSound => Member is { Ready.IsCompleted: true } && Healing is { Damage: null, IsMute: false, Step.State: HealingState.Healthy };
+    public bool IsSound => Member is { Ready.IsCompleted: true } && Healing is { Database.Damage: null, Log.IsMute: false, Step.State: HealingState.Healthy };
 
     public HealingStatus Healing => Running.Engine.Healing;
 
     /// <summary>The directories that it has set aside.</summary>
-    public string[] Copies => [.. Disk.List("/data").Where(static each => each.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))];
+    public string[] Copies => [.. Disk.List("/data").Where(static each => each.StartsWith(DataFiles.DamagedPrefix, StringComparison.Ordinal))];
 
     /// <summary>Runs each turn once.</summary>
     public bool RunTurns()

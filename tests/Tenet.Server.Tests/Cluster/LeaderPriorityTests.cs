@@ -80,7 +80,7 @@ public sealed class LeaderPriorityTests
         if (trouble == "starved")
             _preferred.Pool = static _ => { };
         else if (trouble == "damaged")
-            _preferred.Healing.ReportDamage("a wrong checksum");
+            _preferred.Healing.Database.ReportDamage("a wrong checksum");
         else
             _preferred.Running.AnnounceStop();
         Run(15);

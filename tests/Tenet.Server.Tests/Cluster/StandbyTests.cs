@@ -5,6 +5,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
+using Tenet.Server.Features.Sites;
 using ClusterMember = Tenet.State.Members.ClusterMember;
 
 namespace Tenet.Server.Tests.Cluster;

@@ -5,7 +5,7 @@ using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.Server.Tests.Pki;
 

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server.Planning;
+using Tenet.Server.Features.Planning;
 using Tenet.Server.Plans;
 using Tenet.Server.Tests.Support;
 using Tenet.State.Auth;

@@ -181,7 +181,7 @@ public sealed class DatabaseHealingTests
         for (int i = 0; i < 60; i++)
             cluster.Put(leader, "large", new string('v', 10_000));
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        Assert.InRange(damaged.Healing.UnsavedBytes, 200_000, 260_000);
+        Assert.InRange(damaged.Healing.Database.UnsavedBytes, 200_000, 260_000);
         Assert.Contains($"etcdctl member remove {damaged.Id:x}", damaged.Healing.Step.Next, StringComparison.Ordinal);
 
         // A leader of etcd sends its database to a follower that lags.
@@ -209,7 +209,7 @@ public sealed class DatabaseHealingTests
         for (int i = 0; i < 30; i++)
             cluster.Put(leader, "large", new string('v', 10_000));
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        Assert.True(damaged.Failure is HealingRestartException, damaged.IsRunning ? $"{damaged.Healing.Step} with {damaged.Healing.UnsavedBytes} bytes of log" : null);
+        Assert.True(damaged.Failure is HealingRestartException, damaged.IsRunning ? $"{damaged.Healing.Step} with {damaged.Healing.Database.UnsavedBytes} bytes of log" : null);
         cluster.Network.HoldsSnapshots = false;
         RequireHeals(cluster, damaged, keepsId: true);
     }

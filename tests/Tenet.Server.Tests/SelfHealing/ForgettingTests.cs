@@ -69,7 +69,7 @@ public sealed class ForgettingTests
         FindOutAlone(cluster, [back]);
         cluster.Network.Connects = (from, to) => from != leader.Id && to != leader.Id;
         if (hasFloor)
-            cluster.RunUntil(() => !back.Healing.IsMute, "it has a floor");
+            cluster.RunUntil(() => !back.Healing.Log.IsMute, "it has a floor");
         leader.CutPower(leader.Disk.Clone());
         cluster.RunFor(TimeSpan.FromSeconds(15));
         Assert.Null(cluster.FindLeader());

@@ -52,7 +52,7 @@ public sealed class ForkTests
         await RestoreAsync(backup, cluster.Members[..2]);
         cluster.Network.Loses = static message => message is Raft.VoteRequest { LogTerm: 1 };
         cluster.Members[..2].ForEach(static member => member.Start());
-        cluster.RunUntil(() => cluster.Running.All(static member => !member.Healing.IsMute), "they confirm each other");
+        cluster.RunUntil(() => cluster.Running.All(static member => !member.Healing.Log.IsMute), "they confirm each other");
         cluster[2].Start();
         cluster.RunFor(TimeSpan.FromSeconds(10));
         Assert.Null(cluster.FindLeader());

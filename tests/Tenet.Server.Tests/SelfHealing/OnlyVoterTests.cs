@@ -45,7 +45,7 @@ public sealed class OnlyVoterTests
         cluster[0].CutPower(young);
         cluster.RunFor(TimeSpan.FromSeconds(3));
         cluster[0].Start();
-        Assert.True(cluster[0].Healing.IsMute);
+        Assert.True(cluster[0].Healing.Log.IsMute);
         cluster[0].Heal();
         Assert.Equal("yes", cluster.Get(cluster[0], "acknowledged"));
     }

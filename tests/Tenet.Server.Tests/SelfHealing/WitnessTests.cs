@@ -87,7 +87,7 @@ public sealed class WitnessTests
         ClusterMemberUnderTest wrong = cluster.FollowerOf(cluster.Leader);
         MiswritePage(wrong);
         cluster.RunUntil(() => !wrong.IsSound, "the scrub finds it");
-        Assert.Contains("a record of revision", wrong.Healing.Damage, StringComparison.Ordinal);
+        Assert.Contains("a record of revision", wrong.Healing.Database.Damage, StringComparison.Ordinal);
         Assert.Empty(wrong.Running.Status.Alarms);
         RequireHeals(cluster, wrong, keepsId: true);
     }

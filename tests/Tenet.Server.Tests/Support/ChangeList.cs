@@ -42,7 +42,7 @@ internal sealed class ChangeList : IResponseWriter<ChangesResponse>
     public async Task<ChangeList> ReadAsync(Member member, ChangesRequest request, TestCall? call = null)
     {
         using TestCall own = new();
-        await member.Changes.Changes(request, this, call ?? own);
+        await member.CallAsync(Routes.Changes, request, this, call ?? own);
         Assert.Same(Responses[^1], Assert.Single(Responses, static each => each.IsComplete));
         return this;
     }

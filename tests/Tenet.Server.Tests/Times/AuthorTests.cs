@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -66,7 +67,7 @@ public sealed class AuthorTests
         _clock.Advance(Second);
 
         using TestMember member = Start(first.Disk);
-        RevisionAtResponse bad = member.Run(member.Member.Times.RevisionAt(new RevisionAtRequest { Revision = 3 }, member.Call));
+        RevisionAtResponse bad = member.Run(member.Member.CallAsync(Routes.RevisionAt, new RevisionAtRequest { Revision = 3 }, member.Call));
         Assert.Equal((good + 2, ChangeList.Of(member, ChangeList.Request()).Revisions[1].UnixNanos), (bad.Entry, bad.UnixNanos));
         Assert.Equal((2, good, beforeRole), At(member, beforeRole));
         Assert.Equal((2, good + 1, afterRole), At(member, afterRole));
@@ -206,7 +207,7 @@ public sealed class AuthorTests
         {
             try
             {
-                return cluster.Run(member.Running.Times.RevisionAt(request, cluster.Call));
+                return cluster.Run(member.Running.CallAsync(Routes.RevisionAt, request, cluster.Call));
             }
             catch (RefusalException refusal) when (refusal.Error.Code == StatusCode.OutOfRange)
             {
@@ -241,7 +242,7 @@ public sealed class AuthorTests
 
     private static (long Revision, ulong Entry, long Time) At(TestMember member, long time)
     {
-        RevisionAtResponse state = member.Run(member.Member.Times.RevisionAt(new RevisionAtRequest { Moment = new Moment { UnixNanos = time } }, member.Call));
+        RevisionAtResponse state = member.Run(member.Member.CallAsync(Routes.RevisionAt, new RevisionAtRequest { Moment = new Moment { UnixNanos = time } }, member.Call));
         return (state.Revision, state.Entry, state.UnixNanos);
     }
 

@@ -1,6 +1,6 @@
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
-using Tenet.Server.Times;
+using Tenet.Server.Features.Journal;
 using Tenet.State.Apply;
 
 namespace Tenet.Server.Tests.Times;

@@ -1,7 +1,9 @@
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Tests.Cluster;
+using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests.Times;
 
@@ -171,7 +173,7 @@ public sealed class RevisionTimesTests
         ClusterMemberUnderTest witness = cluster.FollowerOf(first);
         first.Stop();
         cluster.Settle();
-        EventsResponse response = cluster.Run(witness.Running.Events.Events(new EventsRequest(), cluster.Call));
+        EventsResponse response = cluster.Run(witness.Running.CallAsync(Routes.Events, new EventsRequest(), cluster.Call));
         Assert.Equal($"{cluster.Leader.Name} leads in term {cluster.Leader.State.Term}.", response.Events[0].Text);
         Assert.StartsWith($"{first.Name} leads", response.Events[^1].Text, StringComparison.Ordinal);
         Assert.Equal("", response.Healing);
@@ -214,7 +216,7 @@ public sealed class RevisionTimesTests
     private static Moment At(long second) => new() { UnixNanos = second * 1_000_000_000 };
 
     private static long Ask(TestCluster cluster, ClusterMemberUnderTest member, Moment moment) =>
-        cluster.Run(member.Running.Times.RevisionAt(new RevisionAtRequest { Moment = moment }, cluster.Call)).Revision;
+        cluster.Run(member.Running.CallAsync(Routes.RevisionAt, new RevisionAtRequest { Moment = moment }, cluster.Call)).Revision;
 
     private static long RevisionAt(TestCluster cluster, ClusterMemberUnderTest member, long second) => Ask(cluster, member, At(second));
 
@@ -238,5 +240,5 @@ public sealed class RevisionTimesTests
     }
 
     private static long[] SecondsOf(TestCluster cluster, ClusterMemberUnderTest member, long[] revisions) =>
-        [.. cluster.Run(member.Running.Times.TimesOf(new TimesOfRequest { Revisions = { revisions } }, cluster.Call)).UnixSeconds];
+        [.. cluster.Run(member.Running.CallAsync(Routes.TimesOf, new TimesOfRequest { Revisions = { revisions } }, cluster.Call)).UnixSeconds];
 }

@@ -1,7 +1,7 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
-using Tenet.Server.Times;
+using Tenet.Server.Features.Journal;
 
 namespace Tenet.Server.Tests.Times;
 

@@ -1,10 +1,11 @@
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.Wire;
-using Tenet.Server.Errors;
+using Tenet.Server.Features.Quotas;
 using Tenet.Server.Peers;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.Support;
@@ -38,7 +39,7 @@ public sealed class PrefixQuotaTests : IDisposable
         Assert.Equal(1, _member.Delete("/a/2").Deleted);
         Assert.Empty(_member.Member.Engine.Data.Alarms.All);
 
-        _member.Run(_member.Member.Quotas.Delete(new() { Prefix = Bytes("/a/") }, _member.Call));
+        _member.Run(_member.Member.CallAsync(Routes.QuotaDelete, new() { Prefix = Bytes("/a/") }, _member.Call));
         _member.Put("/a/3", "");
     }
 
@@ -103,7 +104,7 @@ public sealed class PrefixQuotaTests : IDisposable
     {
         TestCluster cluster = TestCluster.Started();
         cluster.Put(cluster.Leader, "k", "");
-        cluster.Run(cluster.Leader.Running.Quotas.Set(new() { Prefix = Bytes("k"), Bytes = 1 }, cluster.Call));
+        cluster.Run(cluster.Leader.Running.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes("k"), Bytes = 1 }, cluster.Call));
         cluster.Settle();
         for (int i = 1; i <= 16; i++)
             cluster.Put(cluster.Leader, "k", new string('x', i * 4_000));
@@ -146,7 +147,7 @@ public sealed class PrefixQuotaTests : IDisposable
             Assert.Null(Refusal([.. Enumerable.Range(batch * 100, 100).Select(static number => Put($"/{number}"))]));
         foreach (string prefix in new[] { "/", "/1", "/10", "/15", "/2", "/none" })
         {
-            List<Task> calls = [_member.Member.Quotas.Set(new() { Prefix = Bytes(prefix), Keys = 1 << 20 }, _member.Call).AsTask()];
+            List<Task> calls = [_member.Member.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes(prefix), Keys = 1 << 20 }, _member.Call).AsTask()];
             for (int i = 0; i < 50; i++)
             {
                 string key = $"/{random.Next(100, 3_000)}";
@@ -178,7 +179,7 @@ public sealed class PrefixQuotaTests : IDisposable
         for (int i = 0; i < 127; i++)
             Set($"{i,1024}", keys: 1);
         Assert.Equal(QuotaErrors.TooManyQuotas, Refused($"{127,1024}", 0, 1));
-        Assert.Equal(QuotaErrors.QuotaUnknown, _member.Refused(() => _member.Member.Quotas.Delete(new() { Prefix = Bytes("a") }, _member.Call)));
+        Assert.Equal(QuotaErrors.QuotaUnknown, _member.Refused(() => _member.Member.CallAsync(Routes.QuotaDelete, new() { Prefix = Bytes("a") }, _member.Call)));
     }
 
     [Fact]
@@ -195,10 +196,10 @@ public sealed class PrefixQuotaTests : IDisposable
         TestCluster cluster = TestCluster.Started(configure: static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 5 });
         ClusterMemberUnderTest leader = cluster.Leader;
         ClusterMemberUnderTest away = cluster.FollowerOf(leader);
-        cluster.Run(leader.Running.Quotas.Set(new() { Prefix = Bytes("k"), Keys = 1 }, cluster.Call));
+        cluster.Run(leader.Running.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes("k"), Keys = 1 }, cluster.Call));
         cluster.Settle();
         away.Stop();
-        cluster.Run(leader.Running.Quotas.Set(new() { Prefix = Bytes("k"), Keys = 50 }, cluster.Call));
+        cluster.Run(leader.Running.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes("k"), Keys = 50 }, cluster.Call));
         cluster.PutMany(leader, 150);
         away.Start();
         cluster.Settle();
@@ -210,14 +211,14 @@ public sealed class PrefixQuotaTests : IDisposable
     public void Beside_etcd_no_quota_is_added_but_one_can_be_raised_and_deleted()
     {
         TestCluster cluster = TestCluster.Started();
-        Services.QuotaService quotas = cluster.Leader.Running.Quotas;
-        cluster.Run(quotas.Set(new() { Prefix = Bytes("a"), Keys = 1 }, cluster.Call));
+        Member leader = cluster.Leader.Running;
+        cluster.Run(leader.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes("a"), Keys = 1 }, cluster.Call));
         cluster.Network.Kind = PeerKind.Etcd;
-        EtcdError refusal = Assert.Throws<RefusalException>(() => cluster.Run(quotas.Set(new() { Prefix = Bytes("b"), Keys = 1 }, cluster.Call))).Error;
+        EtcdError refusal = Assert.Throws<RefusalException>(() => cluster.Run(leader.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes("b"), Keys = 1 }, cluster.Call))).Error;
         Assert.Matches("the member n. cannot keep", refusal.Message);
-        cluster.Run(quotas.Set(new() { Prefix = Bytes("a"), Keys = 2 }, cluster.Call));
-        cluster.Run(quotas.Delete(new() { Prefix = Bytes("a") }, cluster.Call));
-        Assert.Empty(cluster.Run(quotas.List(new(), cluster.Call)).Quotas);
+        cluster.Run(leader.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes("a"), Keys = 2 }, cluster.Call));
+        cluster.Run(leader.CallAsync(Routes.QuotaDelete, new() { Prefix = Bytes("a") }, cluster.Call));
+        Assert.Empty(cluster.Run(leader.CallAsync(Routes.QuotaList, new(), cluster.Call)).Quotas);
     }
 
     [Fact]
@@ -226,7 +227,8 @@ public sealed class PrefixQuotaTests : IDisposable
     {
         TestCluster cluster = TestCluster.Started();
         ClusterMemberUnderTest behind = cluster.FollowerOf(cluster.Leader);
-        void SetAt(ClusterMemberUnderTest member, string prefix) => cluster.Run(member.Running.Quotas.Set(new() { Prefix = Bytes(prefix), Keys = 1 }, cluster.Call));
+        void SetAt(ClusterMemberUnderTest member, string prefix) =>
+            cluster.Run(member.Running.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes(prefix), Keys = 1 }, cluster.Call));
         SetAt(cluster.Leader, "a");
         cluster.Settle();
 
@@ -237,7 +239,7 @@ public sealed class PrefixQuotaTests : IDisposable
         SetAt(cluster.Leader, "b");
         SetAt(behind, "c");
         cluster.Settle();
-        Assert.All(cluster.Members, member => Assert.Equal(3, cluster.Run(member.Running.Quotas.List(new(), cluster.Call)).Quotas.Count));
+        Assert.All(cluster.Members, member => Assert.Equal(3, cluster.Run(member.Running.CallAsync(Routes.QuotaList, new(), cluster.Call)).Quotas.Count));
     }
 
     private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
@@ -249,9 +251,10 @@ public sealed class PrefixQuotaTests : IDisposable
     private static RequestOp If(bool holds, params RequestOp[] operations) =>
         new() { RequestTxn = new() { Compare = { new Compare { Key = Bytes("missing"), Version = holds ? 0 : 1 } }, Success = { operations } } };
 
-    private void Set(string prefix, long bytes = 0, long keys = 0) => _member.Run(_member.Member.Quotas.Set(new() { Prefix = Bytes(prefix), Bytes = bytes, Keys = keys }, _member.Call));
+    private void Set(string prefix, long bytes = 0, long keys = 0) =>
+        _member.Run(_member.Member.CallAsync(Routes.QuotaSet, new() { Prefix = Bytes(prefix), Bytes = bytes, Keys = keys }, _member.Call));
 
-    private QuotaFill[] List() => [.. _member.Run(_member.Member.Quotas.List(new(), _member.Call)).Quotas];
+    private QuotaFill[] List() => [.. _member.Run(_member.Member.CallAsync(Routes.QuotaList, new(), _member.Call)).Quotas];
 
     private string? Refusal(params RequestOp[] operations) =>
         ((RefusalException?)Record.Exception(() => _member.Run(_member.Member.Kv.Txn(new() { Success = { operations } }, _member.Call))))?.Error.Message;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Apply;
 using Tenet.Server.Tests.Cluster;
@@ -42,7 +43,7 @@ public sealed class UpkeepTests
         member.RunFor(Second);
         using IDisposable held = DataOf(member).Backend.OpenRead();
         Fill(member, 200);
-        Assert.InRange(member.Run(member.Member.Space.Space(new(), member.Call)).DatabaseBytesInUse, 1, QuotaBytes * 1.02);
+        Assert.InRange(member.Run(member.Member.CallAsync(Routes.Space, new(), member.Call)).DatabaseBytesInUse, 1, QuotaBytes * 1.02);
         Assert.InRange(DataOf(member).Store.CurrentRevision - DataOf(member).Store.CompactRevision, 50, 110);
     }
 

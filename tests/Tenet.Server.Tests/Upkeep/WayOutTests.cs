@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
@@ -303,7 +304,7 @@ public sealed class WayOutTests
     public void A_member_that_knows_of_damage_removes_no_record(bool heals)
     {
         using TestMember member = TestMember.Started(configure: options => Kept(options) with { AutoCompactionPeriod = Second, SelfHeal = heals });
-        member.Member.Engine.Healing.ReportDamage("a page has a wrong checksum");
+        member.Member.Engine.Healing.Database.ReportDamage("a page has a wrong checksum");
         Fill(EtcdErrors.NoSpace, _ => member.Put("k", Large));
         member.RunFor(3 * Second);
         Assert.Equal(-1, DataOf(member).Store.CompactRevision);
@@ -396,7 +397,7 @@ public sealed class WayOutTests
 
     private static MemberData DataOf(TestMember member) => member.Member.Engine.Data;
 
-    private static SpaceDecision Space(TestMember member) => member.Run(member.Member.Space.Space(new(), new TestCall())).Decision;
+    private static SpaceDecision Space(TestMember member) => member.Run(member.Member.CallAsync(Routes.Space, new(), new TestCall())).Decision;
 
     private static SpaceLimit Nearest(TestMember member) => Space(member).Limits[0];
 

@@ -1,4 +1,4 @@
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Worlds;
 
@@ -9,7 +9,7 @@ internal static class FalseAlarms
 {
     public static void Check(SimProcess process)
     {
-        foreach ((ArchiveTrouble kind, string cause) in process.Member!.Engine.Tasks.Archive!.Status.Troubles)
+        foreach ((ArchiveTrouble kind, string cause) in process.Member!.Features.Archive!.Status.Troubles)
         {
             if (!HasReason(process, kind, cause))
                 process.World.Fail(new Violation(CheckerNames.Archive, $"{process.Machine.Name} says without a reason: {kind.Begins}: {cause}"));

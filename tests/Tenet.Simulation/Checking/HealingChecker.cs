@@ -129,7 +129,7 @@ internal sealed class HealingChecker(World world)
         {
             using BackendImage image = machine.Member!.Engine.Data.Backend.OpenImage();
             image.Verify();
-            return machine.Member.Engine.Healing is { Damage: null, Note: null, Step.State: Server.HealingState.Healthy };
+            return machine.Member.Engine.Healing is { Database.Damage: null, Note: null, Step.State: Server.HealingState.Healthy };
         }
         catch (CorruptionException)
         {

@@ -2,9 +2,9 @@ using System.Text.Json;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server;
-using Tenet.Server.Audit;
-using Tenet.Server.Times;
+using Tenet.Server.Features.Audit;
+using Tenet.Server.Features.Journal;
+using Tenet.Server.Features.Sites;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Workload;
 using Tenet.Simulation.Worlds;
@@ -76,7 +76,7 @@ internal sealed class FeatureChecker(World world)
 
     private void CheckJournal(SimMember machine)
     {
-        foreach (EntryRecord record in machine.Member!.Engine.Data.Times!.Entries.Blocks().SelectMany(static block => block.Records))
+        foreach (EntryRecord record in machine.Member!.Features.Times!.Entries.Blocks().SelectMany(static block => block.Records))
         {
             if (record.Index > Reference.Index || record.Revision != Reference.RevisionAt(record.Index))
                 throw Broken($"the journal of {machine.Name} has {record}, which is no state of the cluster");

@@ -48,7 +48,7 @@ internal sealed class LimitChecker(SimProcess process)
     /// <summary>At rest, the part of the log that no purge may take is within its bytes. The last snapshot may still be under way.</summary>
     public void Finish()
     {
-        long bytes = process.World.Checker?.Reference.BytesAfter(Engine.Healing.SnapshotIndex) ?? 0;
+        long bytes = process.World.Checker?.Reference.BytesAfter(Engine.Healing.Database.SnapshotIndex) ?? 0;
         if (bytes > 2 * _plan.CatchUpBytes)
             throw new CheckFailedException(Broken($"has {bytes} bytes of log after its last snapshot, and may have {_plan.CatchUpBytes}"));
     }
@@ -66,10 +66,10 @@ internal sealed class LimitChecker(SimProcess process)
     private void CheckSegments()
     {
         (SimMember machine, TimeSpan now) = (process.Machine, process.World.Time);
-        if (Engine.Healing.SnapshotIndex != _snapshots.Announced)
-            _snapshots = (_snapshots.Announced, Engine.Healing.SnapshotIndex);
+        if (Engine.Healing.Database.SnapshotIndex != _snapshots.Announced)
+            _snapshots = (_snapshots.Announced, Engine.Healing.Database.SnapshotIndex);
         IReadOnlyList<WalSegment> segments = WalSegment.Of(machine.Disks, machine.Options.EffectiveWalDirectory);
-        bool hasSurplus = segments.Count > machine.Options.MaxWalFiles && segments[1].FirstIndex < _snapshots.Saved && segments.Count > (Engine.Tasks.Archive?.SegmentsNeeded ?? 0);
+        bool hasSurplus = segments.Count > machine.Options.MaxWalFiles && segments[1].FirstIndex < _snapshots.Saved && segments.Count > Engine.Hooks.SegmentsNeeded();
         if (!hasSurplus || _surplus?.Segment != segments[0])
             _surplus = null;
         if (hasSurplus && segments[^1] != _newest)

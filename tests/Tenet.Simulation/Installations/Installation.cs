@@ -111,7 +111,7 @@ internal sealed class Installation
     };
 
     private bool IsAsPlanned(SimMember machine) => machine is { IsServing: true, Member: { } member } && !_stopping.Contains(machine.Process!)
-        && member.Planner!.ReadinessProblem() is null && member.Engine.Healing.Loss is null && Plane.Mark?.ClusterId == member.Engine.Local.ClusterId
+        && member.Planner!.ReadinessProblem() is null && member.Engine.Healing.Log.Loss is null && Plane.Mark?.ClusterId == member.Engine.Local.ClusterId
         && member.Members.Count == Plane.Size && Planned.All(other => member.Members.Any(listed => listed.Id == other.MemberId && !listed.IsLearner))
         && (Plane.Users is not { } users || HasUsers(member.Engine.Data.Auth.Current, users));
 

@@ -12,7 +12,7 @@ namespace Tenet.Simulation.Planted;
 /// <summary>A member that begins empty and hears from nobody takes that for a first start, and votes at once.</summary>
 internal sealed class EmptyMemberVotes : PlantedBug
 {
-    public override void BeforeTurn(Member member, ITurn turn) => member.Engine.Healing.ConfirmId();
+    public override void BeforeTurn(Member member, ITurn turn) => member.Engine.Healing.Log.ConfirmId();
 }
 
 /// <summary>A page that changes while its member runs is served, and gets a new checksum with the next write.</summary>
@@ -38,7 +38,7 @@ internal sealed class DamagedMemberStops : PlantedBug
     public override void AfterTurn(Member member, ITurn turn)
     {
         // A timer runs as the member's own code, so its exception ends the process.
-        if (member.Engine.Healing.Damage is { } damage)
+        if (member.Engine.Healing.Database.Damage is { } damage)
             _ = member.Engine.Local.Clock.CreateTimer(_ => throw new MemberStartException(damage) { HealsOnNextStart = true }, null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 }

@@ -1,6 +1,6 @@
 using System.Text;
 using Tenet.Foundation.Logging;
-using Tenet.Server.Archiving;
+using Tenet.Server.Features.Archive;
 using Tenet.Simulation.Features;
 
 namespace Tenet.Simulation.Worlds;

@@ -67,7 +67,7 @@ internal sealed class SimMember
     public bool IsRunning => Process is { IsOver: false, Member: not null } && !IsPaused;
 
     /// <summary>True if its member takes clients.</summary>
-    public bool IsServing => IsRunning && Member!.Ready.IsCompleted && Member.Engine.Healing is { Serves: true, IsMute: false };
+    public bool IsServing => IsRunning && Member!.Ready.IsCompleted && Member.Engine.Healing is { Serves: true, Log.IsMute: false };
 
     /// <summary>The number of starts so far.</summary>
     public int Lives { get; private set; }

@@ -206,7 +206,7 @@ internal sealed class SimProcess
         MemberEnvironment environment = World.EnvironmentOf(this);
         try
         {
-            Member member = await Member.OpenAsync(options, environment);
+            Member member = await Member.OpenAsync(options, environment, World.FeaturesOf(this), withThreads: false);
             if (IsOver)
                 return;
             Member = member;
@@ -241,7 +241,7 @@ internal sealed class SimProcess
 
         // A member that was removed before it did anything would take the place that was added at its URL since. Here the operator starts that one.
         bool isRemoved = failure is MemberRemovedException
-            || (failure is HealingRestartException && Member?.Engine.Healing.IsRemoved == true && !Machine.Injury.WasEverStruck);
+            || (failure is HealingRestartException && Member?.Engine.Healing.Log.IsRemoved == true && !Machine.Injury.WasEverStruck);
         bool excused = failure switch
         {
             _ when isRemoved => World.Plan.ChangesMembers,

@@ -51,9 +51,9 @@ internal sealed partial class World
     private bool IsStranded()
     {
         MemberEngine[] running = [.. _members.Where(static member => member.IsWanted && member.IsRunning).Select(static member => member.Member!.Engine)];
-        MemberEngine[] damaged = [.. running.Where(static engine => engine.Healing.Damage is not null)];
+        MemberEngine[] damaged = [.. running.Where(static engine => engine.Healing.Database.Damage is not null)];
         return damaged.Length > 0 && damaged.Length < running.Length && Array.TrueForAll(damaged, engine => engine.Healing.Step.State == HealingState.NeedsOperator
-            && running.Except(damaged).All(sound => sound.Node.LastIndex < engine.Healing.SnapshotIndex));
+            && running.Except(damaged).All(sound => sound.Node.LastIndex < engine.Healing.Database.SnapshotIndex));
     }
 
     /// <summary>True if a member has a wrong value, and independent copies with the right one are no majority of those that can start beside it.</summary>

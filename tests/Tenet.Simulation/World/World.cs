@@ -163,6 +163,8 @@ internal sealed partial class World
     /// <summary>A new instance of the planted bug; null if there is none.</summary>
     public PlantedBug? Plant() => _planted?.Invoke();
 
+    public MemberFeatures FeaturesOf(SimProcess process) => new() { Audit = Plan.Has(Feature.AuditLog) ? FeatureChecker.OpenAuditLog(process) : null };
+
     public MemberEnvironment EnvironmentOf(SimProcess process)
     {
         process.Planted = Plant();
@@ -196,7 +198,6 @@ internal sealed partial class World
         Background = process.Post,
         Pool = Plan.Features is null ? null : process.ProbePool,
         KeepsTimes = Plan.Has(Feature.Journal),
-        Audit = Plan.Has(Feature.AuditLog) ? FeatureChecker.OpenAuditLog(process) : null,
         Plan = Planned,
         Secrets = Secret,
         Observer = Checker is null && Model is null ? null : new LateObserver(Checker, process),
@@ -232,7 +233,7 @@ internal sealed partial class World
     /// <summary>A member that began empty has promised nothing as long as it is mute. From then on it answers for all that its ID has ever said.</summary>
     private void Follow(SimProcess process)
     {
-        if (process is not { IsOver: false, Probe: null, Member: { Engine.Healing.IsMute: false } member })
+        if (process is not { IsOver: false, Probe: null, Member: { Engine.Healing.Log.IsMute: false } member })
             return;
         process.Probe = new MemberProbe(member, process.Life);
         Checker?.Started(process.Probe);

@@ -5,7 +5,7 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server.Times;
+using Tenet.Server.Features.Journal;
 using Tenet.State.Auth;
 using Tenet.State.Backends;
 using Tenet.State.Backends.Checkpoints;

@@ -1,8 +1,8 @@
 using System.Net;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Audit;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Audit;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 

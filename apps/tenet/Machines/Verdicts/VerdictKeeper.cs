@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Tenet.CommandLine;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 

@@ -2,7 +2,7 @@ using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Pki;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 

@@ -8,22 +8,15 @@ namespace Tenet.Server.Startup;
 /// <summary>What a planned start does to the data directory (docs/spec/founding.md). A crash between any two steps loses nothing.</summary>
 internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment environment)
 {
-    public const string TokenName = "member.founding";
-    public const string StagingName = "member.staging";
-    public const string RemovedName = "member.removed";
-
     private const int TokenBytes = 16;
 
     private readonly IFileSystem _files = environment.Files;
 
     /// <summary>The random token of a founding that has not served a client yet; otherwise null.</summary>
-    public string? Token => WholeFile.Read(_files, InData(TokenName)) is { Length: > 0 } bytes ? Encoding.ASCII.GetString(bytes) : null;
+    public string? Token => WholeFile.Read(_files, InData(DataFiles.FoundingToken)) is { Length: > 0 } bytes ? Encoding.ASCII.GetString(bytes) : null;
 
     /// <summary>A founding creates the database before the log, so that one is still empty.</summary>
     public bool HasDatabase => _files.FileExists(options.BackendPath) && Token is null;
-
-    /// <summary>True for the names that a planned start may leave in a data directory.</summary>
-    public static bool IsOwn(string name) => name is TokenName or TokenName + ".tmp" or StagingName or RemovedName;
 
     /// <summary>The options of a cluster of this member alone. All its IDs are derived from the token.</summary>
     public MemberOptions Alone(string token) =>
@@ -33,15 +26,15 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     public string Begin()
     {
         if (Token is null)
-            WholeFile.Write(_files, InData(TokenName), Encoding.ASCII.GetBytes(Convert.ToHexStringLower(environment.Secrets(TokenBytes))));
+            WholeFile.Write(_files, InData(DataFiles.FoundingToken), Encoding.ASCII.GetBytes(Convert.ToHexStringLower(environment.Secrets(TokenBytes))));
         return Token!;
     }
 
     /// <summary>The token must be gone before a client is served. Otherwise a loss of the log would found the cluster again.</summary>
     public void Finish()
     {
-        _files.DeleteDirectory(InData(StagingName));
-        WholeFile.Delete(_files, InData(TokenName));
+        _files.DeleteDirectory(InData(DataFiles.Staging));
+        WholeFile.Delete(_files, InData(DataFiles.FoundingToken));
     }
 
     /// <summary>Builds the data beside its place, has it marked, and only then puts it there.</summary>
@@ -50,7 +43,7 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     {
         if (options.WalDirectory is not null)
             throw new IOException("a member with --wal-dir does not restore itself: use tenetutl");
-        MemberOptions staged = alone with { DataDirectory = InData(StagingName) };
+        MemberOptions staged = alone with { DataDirectory = InData(DataFiles.Staging) };
         _files.DeleteDirectory(staged.DataDirectory);
         try
         {
@@ -71,9 +64,9 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     {
         if (options.WalDirectory?.TrimEnd('/') is { } log && _files.DirectoryExists(log))
             Replace(log, log + ".removed");
-        Replace(options.MemberDirectory, InData(RemovedName));
+        Replace(options.MemberDirectory, InData(DataFiles.Removed));
         DataDirectory.Prepare(options, environment);
-        environment.Log.Warn("this member joins again; its old data was set aside", new LogField("path", InData(RemovedName)));
+        environment.Log.Warn("this member joins again; its old data was set aside", new LogField("path", InData(DataFiles.Removed)));
     }
 
     /// <summary>Moves a directory durably into the place of another.</summary>

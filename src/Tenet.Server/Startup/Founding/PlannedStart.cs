@@ -1,6 +1,5 @@
 using Tenet.Archive;
 using Tenet.Foundation.Logging;
-using Tenet.Server.Archiving;
 using Tenet.Server.Peers;
 using Tenet.Server.Plans;
 
@@ -33,9 +32,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
 
     /// <summary>Waits until this member has a cluster. Meanwhile it answers its peers.</summary>
     /// <param name="removedId">The ID of the data in the directory, which the cluster has removed; null if there is no log.</param>
-    /// <returns>How to begin a log; null if a restore has made one.</returns>
-    /// <exception cref="MemberStartException">The member has run before. The exception has the report for the healing.</exception>
-    public async Task<ClusterStart?> RunAsync(ulong? removedId)
+    public async Task<Placement> RunAsync(ulong? removedId)
     {
         bool hasRemains = removedId is not null || _files.HasDatabase;
         environment.Peers.Announce(new PeerStanding { Kind = PeerKind.Tenet, IsDamaged = true, SeeksPlace = true, IsEmpty = !hasRemains, IsStandby = options.IsStandby });
@@ -44,11 +41,15 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
             _pause = Pause;
             try
             {
-                return await TryAsync(hasRemains, removedId ?? 0);
+                Placement found = await TryAsync(hasRemains, removedId ?? 0);
+                if (found is not Placement.Wait wait)
+                    return found;
+                Say(wait.Reason);
             }
-            catch (Exception waits) when (waits is IOException or UnauthorizedAccessException)
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                Say(waits.Message);
+                // The plan, the archive or the disk may work again, and peers need this member's answers meanwhile.
+                Say(failure.Message);
             }
 
             await Task.Delay(_pause, environment.Clock, _cancellation);
@@ -56,8 +57,8 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
     }
 
     /// <summary>One attempt of <see cref="RunAsync"/>.</summary>
-    /// <exception cref="IOException">The member has to wait. The message says for what.</exception>
-    public async Task<ClusterStart?> TryAsync(bool hasRemains, ulong removedId)
+    /// <exception cref="IOException">The plan cannot be read, or a founding or a restore has failed.</exception>
+    public async Task<Placement> TryAsync(bool hasRemains, ulong removedId)
     {
         ClusterPlan plan = await source.ReadAsync(_cancellation);
         SurveyQuestion question = new(plan.Members.Select(static planned => planned.PeerUrl).Union(plan.SurplusUrls), ClusterId: 0, HealingState.Healthy, 2 * options.ElectionTimeout);
@@ -65,24 +66,24 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
         return await TakeAsync(new FoundingFacts(plan, options.AdvertisePeerUrls, peers) { HasRemains = hasRemains, RemovedId = removedId, AdviceAfterLoss = source.AdviceAfterLoss });
     }
 
-    private async Task<ClusterStart?> TakeAsync(FoundingFacts facts)
+    private async Task<Placement> TakeAsync(FoundingFacts facts)
     {
         FoundingStep step = FoundingDecision.Of(facts);
         if (facts.HasRemains && step is FoundingStep.Join or FoundingStep.Heal)
             _files.SetAsideRemains();
         return step switch
         {
-            FoundingStep.Join join => ClusterStart.Joining(join.Place.Id, join.Cluster.ClusterId, join.Cluster.Members),
-            FoundingStep.Heal heal => throw ClusterJoin.AlreadyStarted(heal.Place, new PeerMembership(heal.Cluster.ClusterId, heal.Cluster.Members), []),
+            FoundingStep.Join join => new Placement.NewLog(ClusterStart.Joining(join.Place.Id, join.Cluster.ClusterId, join.Cluster.Members)),
+            FoundingStep.Heal heal => Placement.HasRun.As(heal.Place, new PeerMembership(heal.Cluster.ClusterId, heal.Cluster.Members), []),
             FoundingStep.ReadPast => await TakeAsync(facts with { Past = await ReadPastAsync() }),
             FoundingStep.Restore restore => await FoundAsync(restore.Request),
             FoundingStep.Found => await FoundAsync(null),
-            _ => throw new IOException(((FoundingStep.Wait)step).Reason),
+            _ => new Placement.Wait(((FoundingStep.Wait)step).Reason),
         };
     }
 
     /// <summary>The mark is durable before there is any data, so a cluster that has served is always marked.</summary>
-    private async Task<ClusterStart?> FoundAsync(RestoreRequest? request)
+    private async Task<Placement> FoundAsync(RestoreRequest? request)
     {
         MemberOptions alone = _files.Alone(_files.Begin());
         ClusterStart start = ClusterFounding.FromOptions(alone)!;
@@ -91,12 +92,12 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
         {
             await MarkAsync();
             environment.Log.Info("no member, archive or mark has a cluster; this member founds one");
-            return start;
+            return new Placement.NewLog(start);
         }
 
         environment.Waits?.Invoke("this member restores the cluster");
         await _files.RestoreAsync(request, alone, MarkAsync);
-        return null;
+        return new Placement.Restored();
     }
 
     private async Task<PastClusters> ReadPastAsync()
@@ -124,7 +125,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
 
     private string[] ArchivedClusters()
     {
-        if (MemberArchive.Open(options, environment) is not { } archive)
+        if (environment.OpenArchive(options) is not { } archive)
             return [];
         Timelines timelines = Timelines.Read(archive, _cancellation);
         IReadOnlyList<Timeline> living = timelines.Living() is { Count: > 0 } some ? some : timelines.All;

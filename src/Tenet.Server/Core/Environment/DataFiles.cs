@@ -1,0 +1,42 @@
+using Tenet.Archive;
+using Tenet.State.Backends.Checkpoints;
+
+namespace Tenet.Server;
+
+/// <summary>All that Tenet adds to etcd's data directory. docs/spec/storage.md, 1.1, has the same list, with the formats.</summary>
+internal static class DataFiles
+{
+    // In the directory "member". They belong to its log and database, and are deleted, restored or set aside with them.
+    public const string History = "history";
+    public const string Lineage = "lineage";
+    public const string Loss = "loss";
+    public const string Checkpoint = CheckpointOptions.FileName;
+    public const string Share = "share";
+    public const string ConfirmedDatabase = "db.confirmed";
+    public const string Times = "times";
+    public const string Journal = "journal";
+    public const string Standby = "standby";
+    public const string Timeline = TimelineOrigin.FileName;
+    public const string RestoreTest = "archive-proof";
+    public const string PastRead = "archive-read";
+
+    // Beside it, because they must outlast it or take its place.
+    public const string DamageReport = "damaged.json";
+    public const string DamagedPrefix = "member.damaged-";
+    public const string SalvagedPrefix = "member.salvaged-";
+    public const string NextMember = "member.next";
+    public const string FoundingToken = "member.founding";
+    public const string Staging = "member.staging";
+    public const string Removed = "member.removed";
+    public const string RestoreSource = "member.restoring-db";
+
+    /// <summary>True for the names that a planned start may leave in a data directory.</summary>
+    public static bool IsOfFounding(string name) => name is FoundingToken or FoundingToken + ".tmp" or Staging or Removed;
+
+    /// <summary>True for Tenet's own names that a start may find beside the directory <c>member</c>.</summary>
+    public static bool IsExpected(string name) =>
+        name is DamageReport or DamageReport + ".tmp"
+        || IsOfFounding(name)
+        || name.StartsWith(SalvagedPrefix, StringComparison.Ordinal)
+        || name.StartsWith(DamagedPrefix, StringComparison.Ordinal);
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+
+namespace Tenet.Server;
+
+/// <summary>The commands that lead from a damaged member without peers to one that serves. Tests run what stands between the backticks.</summary>
+internal static class SalvageAdvice
+{
+    public static string For(MemberOptions options, MemberEnvironment environment)
+    {
+        // Each salvage has its own files, and makes a cluster with its own ID.
+        string time = environment.Clock.GetUtcNow().ToString("yyyyMMdd'T'HHmmss.fff'Z'", CultureInfo.InvariantCulture);
+        string data = Path.GetFullPath(options.DataDirectory);
+        string aside = Path.Combine(data, DataFiles.SalvagedPrefix + time);
+        string member = Path.GetFullPath(options.MemberDirectory);
+        string log = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.EffectiveWalDirectory));
+        string? otherLog = log == Path.Combine(member, "wal") ? null : log;
+        string move = $"`mv {Word(member)} {Word(aside)}`" + (otherLog is null ? "" : $" and `mv {Word(log)} {Word($"{log}.salvaged-{time}")}`");
+        string archive = environment.Archive is null ? "" : " set the member's backup-url to a new, empty location,";
+        string restore = environment.Plan?.AdviceToRestore(Word(aside + ".db"))
+            ?? $"run `{Restore(options, aside + ".db", data, time)}{LogFlag(otherLog)}` as the member's user, and start the member";
+        return $"Without a backup, stop the member and run `{Command(data, aside + ".db", otherLog)}`, which saves what is readable and names the lost keys. "
+            + $"To serve that, run {move},{archive} then {restore}";
+    }
+
+    public static string Command(string source, string snapshot, string? log) => $"tenetutl snapshot salvage {Word(source)} {Word(snapshot)}{LogFlag(log)}";
+
+    /// <summary>Quotes a word for a shell.</summary>
+    public static string Word(string text) => text.Length > 0 && text.All(static each => char.IsAsciiLetterOrDigit(each) || "/._-=:,".Contains(each))
+        ? text
+        : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    private static string LogFlag(string? log) => log is null ? "" : $" --wal-dir {Word(log)}";
+
+    private static string Restore(MemberOptions options, string snapshot, string data, string time)
+    {
+        string cluster = string.Join(',', options.AdvertisePeerUrls.Select(url => $"{options.Name}={url}"));
+        return $"tenetutl snapshot restore {Word(snapshot)} --data-dir {Word(data)} --name {Word(options.Name)} --initial-cluster {Word(cluster)} "
+            + $"--initial-advertise-peer-urls {Word(string.Join(',', options.AdvertisePeerUrls))} --initial-cluster-token salvaged-{time}";
+    }
+}

@@ -1,0 +1,220 @@
+using Tenet.Archive;
+using Tenet.Foundation;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Raft;
+using Tenet.Raft.Wire;
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+using Tenet.Server.Telemetry;
+using Tenet.Server.Threads;
+using Tenet.State.Apply;
+using Tenet.State.Backends;
+using Tenet.State.Members;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Features.Archive;
+
+/// <summary>How far a replay has come.</summary>
+/// <param name="CopiedBytes">The bytes of the copy that have been written.</param>
+/// <param name="Applied">The entries that have been applied; null while the copy is being written.</param>
+internal readonly record struct ReplayProgress(long CopiedBytes, ulong? Applied);
+
+/// <summary>
+/// Makes a database from an archive: a copy, and then every entry up to the wanted state, applied as a member applies them. So it has keys, leases, users and
+/// alarms exactly as they were. A restore and a member's proof run the same code.
+/// </summary>
+/// <param name="archive">The archive.</param>
+/// <param name="way">What to read.</param>
+/// <param name="files">Where the database is made.</param>
+/// <param name="isGentle">True to use one thread, little memory and small steps, beside a member that serves. False to be fast.</param>
+internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFileSystem files, bool isGentle) : IDisposable
+{
+    private const long SyncBytes = 32 << 20;
+    private const int StepEntries = 16;
+
+    private readonly BackgroundStep _writes = new(isParallel: !isGentle);
+    private readonly HistoryReader _history = new(archive, way, fetchesAhead: !isGentle);
+    private ObjectHeader _copyHeader = new();
+    private Backend? _backend;
+
+    /// <summary>The state, once the copy has been written. It can be read until this is disposed.</summary>
+    public MemberData? Data { get; private set; }
+
+    /// <summary>Builds the key index.</summary>
+    public IParallelRunner Runner { get; init; } = isGentle ? SequentialRunner.Instance : PoolRunner.Instance;
+
+    /// <summary>Called with the state before each entry is applied to it.</summary>
+    public Action<MemberData, Entry>? Applying { get; init; }
+
+    /// <summary>What is in the database, after the last step.</summary>
+    public ArchivePoint Result { get; private set; } = way.Base.Last;
+
+    /// <summary>Writes the database to a new file. If a step fails, what is in the file must not be used.</summary>
+    /// <exception cref="IOException">The archive is damaged, has two histories, or cannot be read.</exception>
+    public IEnumerable<ReplayProgress> Run(string path, CancellationToken cancellation) => CopyBase(path, cancellation).Concat(ApplyEntries(path, cancellation));
+
+    /// <summary>Applies the entries of a member's log that a copy of its database lacks, up to the first that is not committed among the members before it.</summary>
+    /// <returns>What the copy has afterwards.</returns>
+    public static (ulong Index, long Revision) ApplyLog(IFileSystem files, string path, IEnumerable<Entry> entries, Func<Entry, ClusterView, bool>? isCommitted = null)
+    {
+        using Backend backend = Backend.Open(files, path, new BackendOptions());
+        MemberData data = Open(backend, path, files, PoolRunner.Instance);
+        using MvccStore store = data.Store;
+        foreach (Entry entry in entries.Where(entry => data.Applier.IsNew(entry.Index)))
+        {
+            if (isCommitted?.Invoke(entry, data.Members.Current) == false)
+                break;
+            Apply(data, entry);
+            if (backend.WantsCommit)
+                backend.CommitNow();
+        }
+
+        backend.CommitNow();
+        return (backend.ConsistentIndex, store.CurrentRevision);
+    }
+
+    public void Dispose()
+    {
+        _writes.Dispose();
+        Data?.Store.Dispose();
+        _backend?.Dispose();
+    }
+
+    private IEnumerable<ReplayProgress> CopyBase(string path, CancellationToken cancellation)
+    {
+        using ArchiveObject content = archive.Open(way.Base, cancellation);
+        using IFile file = files.Open(path, FileOpenMode.CreateNew, FileAccess.ReadWrite);
+        using BackgroundStep syncs = new();
+        byte[] piece = new byte[isGentle ? 64 * 1024 : 1 << 20];
+        CopySpace space = CopySpace.Beside(files, path);
+        long written = 0;
+        while (content.Read(piece) is var read and > 0)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (written == 0)
+                space.Require(ReceivedImage.LengthOf(piece.AsSpan(0, read)));
+            space.Take(read);
+            if (isGentle)
+                file.WriteGently(piece.AsSpan(0, read), written);
+            else
+                file.Write(piece.AsSpan(0, read), written);
+            if (!isGentle && written / SyncBytes != (written + read) / SyncBytes)
+                syncs.Start(file.SyncData);
+            written += read;
+            yield return new ReplayProgress(written, null);
+        }
+
+        content.Finish();
+        _copyHeader = content.Header;
+
+        // A failed sync must fail the restore: the system reports lost pages only once, so the last sync could succeed without them.
+        syncs.Wait();
+        file.Sync();
+    }
+
+    private IEnumerable<ReplayProgress> ApplyEntries(string path, CancellationToken cancellation)
+    {
+        Backend backend = _backend = Backend.Open(files, path, isGentle ? new BackendOptions { BatchLimit = 1_000, BatchBytes = 1 << 20 } : new BackendOptions());
+        MemberData data = Data = Open(backend, path, files, Runner);
+        if (backend.ConsistentIndex != way.Base.Last.Index)
+            throw new CorruptionException(archive.PathOf(way.Base.ToString()), 0, $"the state after entry {way.Base.Last.Index}", $"that after entry {backend.ConsistentIndex}");
+        IEnumerable<ArchivedItem> items = _history.Read(_copyHeader, cancellation);
+        (ulong applied, ulong timed, DateTimeOffset time) = (0, 0, way.Base.Last.Time);
+        foreach (ArchivedItem item in isGentle ? items : ReadAhead.Of(items))
+        {
+            // The first mark after an entry tells when it had been applied.
+            if (item.IsMark && timed < applied)
+                (time, timed) = (item.Mark.Point.Time, applied);
+            if (item.IsMark || data.Store.CurrentRevision >= way.Revision)
+                continue;
+            Applying?.Invoke(data, item.Entry);
+            Apply(data, item.Entry, cancellation);
+            applied++;
+
+            // Otherwise the database would hold the history of a whole day, which may be many times the quota.
+            while (data.Store.RunCompactionBatch(isGentle ? 500 : 10_000))
+            {
+                _writes.Wait();
+                backend.CommitNow();
+                yield return new ReplayProgress(0, applied);
+            }
+
+            CommitIfFull(backend);
+            if (applied % StepEntries == 0)
+                yield return new ReplayProgress(0, applied);
+        }
+
+        _writes.Wait();
+        backend.CommitNow();
+        Result = new ArchivePoint(way.Base.Last.Index + applied, data.Store.CurrentRevision, time);
+        if (way.Revision is { } wanted && Result.Revision != wanted)
+            throw new ArchiveException($"the archive contradicts itself: revision {wanted} was wanted, and its entries lead to {Result.Revision}");
+        yield return new ReplayProgress(0, applied);
+    }
+
+    private void CommitIfFull(Backend backend)
+    {
+        if (!backend.WantsCommit)
+            return;
+        _writes.Wait();
+        if (backend.Seal() is { } batch)
+            _writes.Start(() => backend.Commit(batch));
+    }
+
+    /// <summary>Loads a state to which entries can be applied. The caller disposes its store.</summary>
+    public static MemberData Open(Backend backend, string path, IFileSystem files, IParallelRunner runner)
+    {
+        MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
+        MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = runner };
+        LocalMember member = new(options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
+        MemoryPlan plan = MemoryPlan.Of(options, environment).WithWholeHeap();
+        UsageLedger usage = new(plan.BudgetBeside(0), options.WarningUnaryRequestDuration, member.Log);
+        return MemberData.Open(member, environment, raftTerm: static () => 0, usage.Budget, plan, backend, tokens: null, watchersWait: static () => { });
+    }
+
+    private void Apply(MemberData data, in Entry entry, CancellationToken cancellation)
+    {
+        try
+        {
+            Apply(data, entry);
+        }
+        catch (Exception failure) when (failure is not (IOException or OutOfMemoryException))
+        {
+            // Entries are applied before the digest at the end of their object has been compared. If that is right, they are of a later version.
+            _history.Verify(entry.Index, cancellation);
+            throw new ArchiveException($"entry {entry.Index} of the archive cannot be applied: {failure.Message}");
+        }
+    }
+
+    /// <returns>Why the entry was refused; null if it was not.</returns>
+    public static EtcdError? Apply(MemberData data, in Entry entry)
+    {
+        Applier applier = data.Applier;
+        EntryId id = new(entry.Term, entry.Index);
+        switch (entry.Type)
+        {
+            case EntryType.Normal:
+                return applier.Apply(id, RequestOf(data, entry), hasWaiter: false, TimeSpan.Zero).Error;
+            case EntryType.ConfChange:
+                ConfChange change = RaftCodec.ReadConfChange(entry.Data);
+                return applier.ApplyChange(id, new MemberChange((MemberChangeKind)change.Type, change.NodeId, change.Context));
+            default:
+                ConfChangeV2 general = RaftCodec.ReadConfChangeV2(entry.Data);
+                return applier.ApplyChange(id, new MemberChange((MemberChangeKind)general.Changes[0].Type, general.Changes[0].NodeId, general.Context));
+        }
+    }
+
+    /// <summary>
+    /// The archive does not have <c>--max-learners</c>. So a replay may add a learner that the cluster refused, and then refuse a later member at its URL. That
+    /// member's name is skipped. A restore replaces the membership anyway.
+    /// </summary>
+    public static InternalRaftRequest? RequestOf(MemberData data, in Entry entry)
+    {
+        InternalRaftRequest? request = entry.Type == EntryType.Normal ? EntryDecoder.DecodeWithRetry(entry.Data, entry.Index) : null;
+        return request?.ClusterMemberAttrSet is { } attributes && data.Members.Current.Find(attributes.MemberID) is null ? null : request;
+    }
+}

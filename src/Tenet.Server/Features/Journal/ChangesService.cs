@@ -1,0 +1,51 @@
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
+using Tenet.Server.Features.Archive;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.State.Auth;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Features.Journal;
+
+/// <summary>tenetpb.History/Changes: admits the call, and fixes its keys and its last revision.</summary>
+internal sealed class ChangesService(LocalMember member, MemberData data, RevisionTimes? recorded, MemberRequests requests, ArchiveRelay archive)
+{
+    /// <summary>One page is being sent and has its encoding, one waits, and a restore fills the next.</summary>
+    private const int PagesAtOnce = 4;
+
+    public async Task Changes(ChangesRequest request, IResponseWriter<ChangesResponse> responses, CallContext context)
+    {
+        context.Account.Key = request.Key;
+        Admission.CheckStream(new RangeRequest { Key = request.Key, RangeEnd = request.RangeEnd }).ThrowIfRefused();
+        if (request.AfterRevision < 0 || request.UntilRevision < 0)
+            throw JournalErrors.NegativeRevision.ToException();
+        await requests.Reads.WaitAsync(context.Cancellation);
+        AuthIdentity who = await requests.Access.IdentifyAsync(context);
+        AuthView users = requests.Access.View;
+        if (ReadableKeys.Check(request, users, who) is { } refusal)
+            throw requests.Access.Refuse(who, request.Key.Span, refusal);
+        long until = await LastRevisionAsync(request, context);
+        await context.Account.ReserveAsync(Math.Min(PagesAtOnce * ChangeScan.PageBytesMax, context.Account.Budget.ReservationMax), context.Cancellation);
+
+        bool isRestricted = users.CheckRead(who, request.Key.Span, request.RangeEnd.Span) is not null;
+        ChangeScan scan = new(request, isRestricted ? key => users.CheckRead(who, key, []) is null : null);
+        ChangesCall call = new(member, data, recorded, requests, archive, responses, context) { Who = who, Scan = scan, Until = until };
+        long after = await call.RunAsync(request.AfterRevision, request.IsLiveOnly);
+        await call.SendAsync(new ChangesResponse { IsComplete = true, AfterRevision = after, IsRestricted = isRestricted });
+    }
+
+    private async Task<long> LastRevisionAsync(ChangesRequest request, CallContext context)
+    {
+        long current = data.Store.CurrentRevision;
+        if (Math.Max(request.AfterRevision, request.UntilRevision) > current)
+            throw EtcdErrors.FutureRevision.ToException();
+
+        // Readers see a revision just before its author is recorded.
+        await requests.WaitAsync(requests.Applied.WaitAsync(recorded?.Entries.Begun ?? 0), context);
+        return request.UntilRevision == 0 ? current : request.UntilRevision;
+    }
+}

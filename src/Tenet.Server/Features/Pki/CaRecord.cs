@@ -1,0 +1,72 @@
+using System.Security.Cryptography;
+using Tenet.Archive;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Peers;
+using Tenet.Server.Records;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Features.Pki;
+
+/// <summary>Reads and changes the record of a cluster that has its own CA.</summary>
+internal sealed class CaRecord(MemberEnvironment environment, RecordChanges records)
+{
+    /// <exception cref="RefusalException">The cluster has no CA of its own.</exception>
+    public ArchiveKeys Keys => environment.Machine?.Keys ?? throw RecordErrors.NoCa.ToException();
+
+    /// <inheritdoc cref="RecordChanges.Applied"/>
+    public ClusterRecord? Applied => records.Applied;
+
+    /// <exception cref="RefusalException">There is no quorum, or no record.</exception>
+    public async Task<ClusterRecord> ReadAsync(CancellationToken cancellation)
+    {
+        RequireMachine();
+        await records.CatchUpAsync(cancellation);
+        return records.Newest(records.Applied);
+    }
+
+    /// <summary>Changes the record. If another change is first, <paramref name="change"/> runs again on the result of that.</summary>
+    /// <exception cref="RefusalException">It is refused. After a timeout, the change may still happen.</exception>
+    public async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, CancellationToken cancellation)
+    {
+        RequireMachine();
+        return await records.ChangeAsync(record => Apply(change, record), RequireKeptAsync, cancellation);
+    }
+
+    /// <summary>A change that takes certificates back. Neither a full record nor another member holds it up.</summary>
+    /// <exception cref="RefusalException">There is no quorum. After a timeout, the change may still happen.</exception>
+    public async Task RevokeAsync(Action<ClusterRecord> change, CancellationToken cancellation)
+    {
+        RequireMachine();
+        await records.ChangeAsync(record => Apply(change, record), requireKept: null, cancellation);
+    }
+
+    private static void Apply(Action<ClusterRecord> change, ClusterRecord record)
+    {
+        try
+        {
+            change(record);
+        }
+        catch (CryptographicException failure)
+        {
+            throw PkiErrors.CannotSign(failure.Message).ToException();
+        }
+    }
+
+    private void RequireMachine()
+    {
+        if (environment.Machine is null)
+            throw RecordErrors.NoCa.ToException();
+    }
+
+    /// <summary>A member that does not answer counts if it has joined with a token, so a lost machine can be replaced.</summary>
+    private async Task RequireKeptAsync(ClusterRecord record, CancellationToken cancellation)
+    {
+        (ClusterMember[] others, PeerSurvey peers) = await records.AskAsync(cancellation);
+        bool Keeps(ClusterMember other) => peers.Of(other) is { Process: 0 } peer
+            ? peer.RecordVersion >= record.Version
+            : record.Machines.Any(machine => other.PeerUrls.Contains(machine.PeerUrl) || other.Name == machine.Name);
+        if (others.FirstOrDefault(other => !Keeps(other)) is { } unable)
+            throw RecordErrors.CannotKeepRecord(unable.Name).ToException();
+    }
+}
