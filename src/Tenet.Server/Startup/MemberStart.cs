@@ -195,13 +195,18 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     private async Task AskAsync(HealingState state)
     {
         Announce();
+        _facts = await _facts.WithPeersAsync(
+            () => SurveyAsync(state),
+            peers => peers.HasQuorumAsync(environment.Questions, options.ElectionTimeout, environment.StartCancellation));
+    }
 
+    /// <summary>The question also tells the peers this member's state.</summary>
+    private Task<PeerSurvey> SurveyAsync(HealingState state)
+    {
         // A member that can run does not wait long for a silent peer.
         TimeSpan timeout = _facts.Log == LogState.Sound ? options.BootstrapTimeout : 2 * options.ElectionTimeout;
         SurveyQuestion question = new(_facts.Own.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options)), _facts.Own.ClusterId, state, timeout);
-        _facts = await _facts.WithPeersAsync(
-            () => PeerSurvey.TakeAsync(options, environment.Questions, question, environment.StartCancellation),
-            peers => peers.HasQuorumAsync(environment.Questions, options.ElectionTimeout, environment.StartCancellation));
+        return PeerSurvey.TakeAsync(options, environment.Questions, question, environment.StartCancellation);
     }
 
     /// <summary>Other members that have forgotten need to hear that this one has no log. A sponsor calls back to see that this process has the peer URLs.</summary>
@@ -259,7 +264,14 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     {
         StartStep answer = Obstacle() ?? await AskForIdAsync(step);
         _facts = _facts with { Refusal = answer as StartStep.Halt };
-        return answer is StartStep.Begin begin ? Assemble(SetAside(begin)) : null;
+        if (answer is StartStep.Begin begin)
+            return Assemble(SetAside(begin));
+
+        // The peers have heard that this member catches up, but it will not run on its database again. A peer that repairs its own must not wait for
+        // this one to confirm a copy, because the replacement may in turn wait for that peer.
+        if (_facts.Log == LogState.Short && answer != StartStep.Halt.Removed)
+            await SurveyAsync(HealingState.WaitingForReplacement);
+        return null;
     }
 
     /// <summary>What keeps the member from getting new data. It is checked before anything is removed.</summary>

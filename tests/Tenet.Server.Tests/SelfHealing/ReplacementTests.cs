@@ -236,6 +236,42 @@ public sealed class ReplacementTests
     }
 
     [Theory]
+    [InlineData("replaced ID")]
+    [InlineData("damaged log")]
+    [InlineData("lost disk")]
+    public void A_repair_does_not_wait_for_a_member_that_waits_for_its_replacement(string fault)
+    {
+        TestCluster cluster = Filled();
+        (ClusterMemberUnderTest lost, ClusterMemberUnderTest damaged) = (cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        SimFileSystem oldDisk = lost.Disk.Clone();
+        if (fault == "damaged log")
+            DamageLog(lost);
+        else
+            LoseDisk(lost);
+        if (fault == "replaced ID")
+        {
+            RequireHeals(cluster, lost, keepsId: false);
+            lost.CutPower(oldDisk);
+            lost.Start();
+            lost.Running.Peers.ReportRemoved();
+            cluster.RunUntil(() => !lost.IsRunning, "it restarts to heal");
+        }
+
+        damaged.Stop();
+        Rot(damaged);
+        damaged.Start();
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+
+        // The replacement is refused, and the next start comes only after the repair.
+        cluster.Network.Answers = static _ => false;
+        Waits(lost);
+        cluster.Network.Answers = static _ => true;
+        damaged.Heal();
+        RequireHeals(cluster, lost, keepsId: false);
+        Assert.Equal("MARK-a", ValueAt(cluster, damaged));
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void A_list_from_before_the_third_voter_does_not_end_a_healing(bool isOwn)
