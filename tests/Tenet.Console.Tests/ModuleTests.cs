@@ -12,6 +12,10 @@ public sealed class ModuleTests
         Assert.Matches(@"# pass [1-9]\d*\n# fail 0\n", await NodeAsync("--test", "--test-reporter=tap", "Modules/values.test.mjs"));
 
     [NodeFact]
+    public async Task Damaged_values_do_not_break_the_page() =>
+        Assert.Matches(@"# pass [1-9]\d*\n# fail 0\n", await NodeAsync("--test", "--test-reporter=tap", "Modules/fuzz.test.mjs"));
+
+    [NodeFact]
     public async Task Objects_that_the_API_server_wrote_read_as_its_own_JSON() =>
         Assert.Equal("10 objects of 10 kinds are equal\n", await NodeAsync("Modules/kubernetes-pairs.mjs", "Kubernetes"));
 

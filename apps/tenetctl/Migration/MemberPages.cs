@@ -29,28 +29,39 @@ internal static class MemberPages
             using HttpClient http = PageClient.For(outgoing, url, tls, timeout);
             return await ReadAsync(http, cancellation);
         }
-        catch (Exception failure) when (failure is HttpRequestException or JsonException or FormatException or TaskCanceledException { InnerException: TimeoutException })
+        catch (Exception failure) when (failure is HttpRequestException or FormatException or TaskCanceledException { InnerException: TimeoutException })
         {
             return null;
         }
     }
 
-    private static async Task<PageFacts?> ReadAsync(HttpClient http, CancellationToken cancellation)
+    public static async Task<PageFacts?> ReadAsync(HttpClient http, CancellationToken cancellation)
     {
         string[] metrics = (await http.GetStringAsync("/metrics", cancellation)).Split('\n');
         if (LabelOf(metrics, "etcd_server_id") is not { } id || LabelOf(metrics, "etcd_server_go_version") is not { } runtime)
             return null;
-        JsonElement versions = JsonElement.Parse(await http.GetStringAsync("/version", cancellation));
-        if (versions.ValueKind != JsonValueKind.Object || !versions.TryGetProperty("etcdcluster", out JsonElement cluster))
+        if (ClusterVersionIn(await http.GetStringAsync("/version", cancellation)) is not { } cluster)
             return null;
         using HttpResponseMessage keys = await http.GetAsync("/v2/keys", cancellation);
         if (keys.StatusCode is not (HttpStatusCode.OK or HttpStatusCode.Unauthorized or HttpStatusCode.NotFound))
             return null;
         bool hasKeys = (await keys.Content.ReadAsStringAsync(cancellation)).Contains("\"nodes\"", StringComparison.Ordinal);
-        return new(id, runtime.StartsWith(".NET", StringComparison.Ordinal), MemberFacts.ReleaseOf(cluster.ToString()), keys.StatusCode != HttpStatusCode.NotFound, hasKeys)
+        return new(id, runtime.StartsWith(".NET", StringComparison.Ordinal), MemberFacts.ReleaseOf(cluster), keys.StatusCode != HttpStatusCode.NotFound, hasKeys)
         {
             HasUsers = metrics.Any(static line => line.Split(' ') is ["etcd_debugging_auth_revision", not ("0" or "1")]),
         };
+    }
+
+    private static string? ClusterVersionIn(string page)
+    {
+        try
+        {
+            return JsonElement.Parse(page).TryGetProperty("etcdcluster", out JsonElement cluster) ? cluster.ToString() : null;
+        }
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
     }
 
     /// <summary>The label of the series that is 1.</summary>

@@ -6,6 +6,7 @@ using Tenet.App.Machines;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Http2;
+using Tenet.Ctl.Migration;
 using Tenet.Foundation.Net.Names;
 using Tenet.Peer;
 using Tenet.Protocol.Calls;
@@ -24,6 +25,8 @@ internal sealed class NetworkTarget : ParserTarget
 {
     private const string Url = "http://peer.test:2380";
     private const string Members = """[{"id":7,"peerURLs":["http://a.test:1"],"isLearner":true,"name":"n","clientURLs":["http://a.test:2"]}]""";
+    private const string Versions = """{"etcdserver":"3.6.1","etcdcluster":"3.6.0"}""";
+    private const string Identity = "etcd_server_id{server_id=\"7\"} 1\netcd_server_go_version{server_go_version=\"go1\"} 1\netcd_debugging_auth_revision 2\n";
     private const string Metrics = "# HELP\nprocess_resident_memory_bytes 1.5e+07\netcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"} 3\n";
 
     private const string Standing = $$"""
@@ -58,13 +61,15 @@ internal sealed class NetworkTarget : ParserTarget
         Text("host", ["[::1]:2379", "localhost:2379"], static text => Origins.NeedsNoDns(Origins.NameOf(text))),
         Answer("members", Members, static peer => peer.GetMembersAsync(Url, default)),
         Answer("standing", Standing, static peer => peer.GetStandingAsync(Url, null, default)),
-        Answer("versions", """{"etcdserver":"3.6.1","etcdcluster":"3.6.0"}""", static peer => peer.GetVersionsAsync(Url, default)),
+        Answer("versions", Versions, static peer => peer.GetVersionsAsync(Url, default)),
         Answer("hash", """{"header":{"revision":5},"hash":7,"compact_revision":2}""", static peer => peer.GetHashKvAsync(Url, 1, 5, default)),
         new Row("join message", [Message[1..]], static bytes => JoinProtocol.ReadAsync(new MemoryStream(bytes), PutResponse.Parser, 100, default).GetAwaiter().GetResult()).Or<IOException>(),
         new("client's frames", [Frames], static bytes => EndsCall(bytes)),
         new Row("client's messages", [Message], ReadMessage).Or<CallException>(),
         Text("reason of a cancellation", ["rpc error: code = PermissionDenied desc = etcdserver: permission denied"], CancelReason.Parse),
         Utf8("metrics", [Metrics], Sample),
+        Utf8("metrics for a migration", [Identity], static page => ReadPages(page, Encoding.UTF8.GetBytes(Versions))),
+        Utf8("versions for a migration", [Versions, """{"a\ud83d\udc00 and more":1,"etcdcluster":"3.\ud83d\udc00"}"""], static page => ReadPages(Encoding.UTF8.GetBytes(Identity), page)),
     ];
 
     private static Row Dns(DnsType type, byte[] data)
@@ -76,7 +81,7 @@ internal sealed class NetworkTarget : ParserTarget
 
     private static Row Answer<T>(string name, string sample, Func<PeerClient, Task<T>> ask) => Utf8(name, [sample], body =>
     {
-        using HttpMessageInvoker requests = new(new FixedAnswer(body));
+        using HttpMessageInvoker requests = new(new FixedAnswer(_ => body));
         return ask(new PeerClient(requests)).GetAwaiter().GetResult();
     }).Or<PeerRequestException>();
 
@@ -108,6 +113,12 @@ internal sealed class NetworkTarget : ParserTarget
         return reader.ReadAsync(ProtobufCodec<PutResponse>.Instance, default).AsTask().GetAwaiter().GetResult();
     }
 
+    private static PageFacts? ReadPages(byte[] metrics, byte[] versions)
+    {
+        using HttpClient http = new(new FixedAnswer(path => path == "/metrics" ? metrics : versions)) { BaseAddress = new(Url) };
+        return Ctl.Migration.MemberPages.ReadAsync(http, default).GetAwaiter().GetResult();
+    }
+
     private static string Sample(byte[] page)
     {
         SampleRing ring = new();
@@ -115,10 +126,10 @@ internal sealed class NetworkTarget : ParserTarget
         return Encoding.UTF8.GetString(ring.ToJson());
     }
 
-    private sealed class FixedAnswer(byte[] body) : HttpMessageHandler
+    private sealed class FixedAnswer(Func<string, byte[]> bodyAt) : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new ByteArrayContent(body), Headers = { { PeerHeaders.ClusterId, "1" } } });
+            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new ByteArrayContent(bodyAt(request.RequestUri!.AbsolutePath)), Headers = { { PeerHeaders.ClusterId, "1" } } });
     }
 
     private sealed class DeafStream(byte[] bytes) : MemoryStream(bytes)
