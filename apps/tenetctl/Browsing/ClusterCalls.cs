@@ -4,6 +4,7 @@ using Google.Protobuf.Reflection;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Ctl.Members;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -21,6 +22,9 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
 
     public CallOptions Options => options;
 
+    /// <summary>True if the calls carry a login that must not go to a member without TLS.</summary>
+    public bool NeedsTls { get; init; }
+
     /// <summary>The largest request that the connections send.</summary>
     public int SendBytesMax => calls.SendBytesMax;
 
@@ -35,14 +39,17 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
             ?? throw new CallException(StatusCode.NotFound, "There is no such member.");
         if (member.ClientURLs.Count == 0)
             throw new CallException(StatusCode.Unavailable, "the member has no client URL yet");
-        foreach (string url in member.ClientURLs.SkipLast(1))
+        string[] urls = [.. member.ClientURLs.Where(url => !NeedsTls || MemberCall.UsesTls(url))];
+        if (urls.Length == 0)
+            throw new CallException(StatusCode.FailedPrecondition, MemberCall.NoTls);
+        foreach (string url in urls.SkipLast(1))
         {
             ClusterCalls candidate = new(calls.At(url), options);
             if (await candidate.FindObstacleAsync(cancellation) is null)
                 return candidate;
         }
 
-        return new ClusterCalls(calls.At(member.ClientURLs[^1]), options);
+        return new ClusterCalls(calls.At(urls[^1]), options);
     }
 
     /// <exception cref="CallException">The call has failed.</exception>

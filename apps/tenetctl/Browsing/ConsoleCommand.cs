@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Tenet.Client;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Members;
 using Tenet.Ctl.Processes;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.WebConsole;
@@ -34,7 +35,13 @@ internal static class ConsoleCommand
             TlsFiles tls = TlsFiles.Of(globals);
             await using TenetClient anonymous = session.AnonymousClient();
             await using TenetClient own = session.AnotherClient();
-            ConsoleCluster cluster = new(own.Invoker, anonymous.Invoker, session.Bounded.Timeout) { Name = name.Value, User = session.UserName ?? CommonName(tls.Cert) };
+            ConsoleCluster cluster = new(own.Invoker, anonymous.Invoker, session.Bounded.Timeout)
+            {
+                Name = name.Value,
+                User = session.UserName ?? CommonName(tls.Cert),
+                HasLogin = session.UserName is not null,
+                UsesTls = session.Addresses.All(MemberCall.UsesTls),
+            };
             string url = $"http://127.0.0.1:{(port.Value == 0 ? FreePort() : port.Value)}/";
             using MemberCalls calls = new(session.Outgoing, _ => tls.Load());
             string[] metricsUrls = MetricsUrls(session);

@@ -14,6 +14,7 @@ internal sealed class ClusterSurvey
 {
     private readonly Dictionary<ulong, MemberAnswer> _answers = [];
     private readonly ConcurrentDictionary<string, CallException> _failures = new();
+    private readonly ConcurrentBag<string> _withoutTls = [];
 
     private ClusterSurvey(MemberListResponse list) => List = list;
 
@@ -55,6 +56,11 @@ internal sealed class ClusterSurvey
     /// <summary>Why the call to a client URL of a member failed; null if none did.</summary>
     public CallException? FailureOf(Member member) => member.ClientURLs.Select(_failures.GetValueOrDefault).FirstOrDefault(static failure => failure is not null);
 
+    /// <summary>What to do if a member may run, but only at a client URL without TLS; otherwise null.</summary>
+    public string? TlsAdviceFor(Member member) => AnyAnswerOf(member) is null && member.ClientURLs is [string first, ..] && member.ClientURLs.All(_withoutTls.Contains)
+        ? $"{NameOf(member)} was not asked, because the login would travel without TLS. To allow that, add {TerminalText.Safe(first)} to --endpoints"
+        : null;
+
     /// <summary>Refuses a change after which fewer than a majority of the voters would answer.</summary>
     /// <param name="voters">The voters after the change.</param>
     /// <param name="change">The change, as the start of the message "… needs N healthy voting members".</param>
@@ -83,11 +89,16 @@ internal sealed class ClusterSurvey
     {
         Member? owner = Members.FirstOrDefault(member => member.ClientURLs.Contains(url));
         ClientInvoker calls = (owner is { IsLearner: true } ? anonymous : client).Invoker;
-        MemberReply<StatusResponse> reply = await MemberCall.TryAsync(session, () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded));
+        Task<StatusResponse> CallAsync() => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded);
+
+        // Commands go on at the URL that has answered, with their login.
+        MemberReply<StatusResponse> reply = await (session.UserName is null ? MemberCall.TryAsync(session, CallAsync) : MemberCall.TryIfSafeAsync(session, url, CallAsync));
         if (reply.Answer is { } status)
             return new(status.Header.MemberId, url, status);
         if (owner is { IsLearner: true } && reply.Failure!.Message == EtcdErrors.UserNameIsEmpty.Message)
             return new(owner.ID, url, null);
+        if (reply.UrlFault == UrlFault.NoTls)
+            _withoutTls.Add(url);
         if (reply.UrlFault == UrlFault.None)
             _failures[url] = reply.Failure!;
         return null;

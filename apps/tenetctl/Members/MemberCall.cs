@@ -8,6 +8,8 @@ namespace Tenet.Ctl.Members;
 /// <summary>One call of a <see cref="MemberSurvey{TAnswer}"/>. No member and no address can make it throw; only the user's interruption does.</summary>
 internal static class MemberCall
 {
+    public const string NoTls = "its client URL has no TLS, unlike the endpoints";
+
     /// <summary>Spells an endpoint as the member list does, so that it is not asked twice.</summary>
     public static string WithScheme(string endpoint) =>
         endpoint.Contains("://", StringComparison.Ordinal) || endpoint.StartsWith("unix", StringComparison.Ordinal) ? endpoint : "http://" + endpoint;
@@ -17,7 +19,7 @@ internal static class MemberCall
         where T : class
     {
         if (session.Addresses.All(UsesTls) && !UsesTls(url))
-            return new(null, new(StatusCode.FailedPrecondition, "its client URL has no TLS, unlike the endpoints")) { UrlFault = UrlFault.NoTls };
+            return new(null, new(StatusCode.FailedPrecondition, NoTls)) { UrlFault = UrlFault.NoTls };
         return await TryAsync(session, call);
     }
 
@@ -42,7 +44,7 @@ internal static class MemberCall
         }
     }
 
-    private static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase) || url.StartsWith("unixs:", StringComparison.OrdinalIgnoreCase);
+    public static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase) || url.StartsWith("unixs:", StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>An answer, or why there is none.</summary>

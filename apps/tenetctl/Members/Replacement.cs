@@ -135,7 +135,13 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         return survey;
     }
 
-    private Task<ClusterSurvey> SurveyAsync(bool linearizable = true) => ClusterSurvey.TakeAsync(session, _client, _anonymous, linearizable).WaitAsync(interrupted);
+    /// <summary>A member that was not asked must not pass for dead: it would be removed before its replacement has the data.</summary>
+    private async Task<ClusterSurvey> SurveyAsync(bool linearizable = true)
+    {
+        ClusterSurvey survey = await ClusterSurvey.TakeAsync(session, _client, _anonymous, linearizable).WaitAsync(interrupted);
+        string? advice = survey.Members.Select(survey.TlsAdviceFor).OfType<string>().FirstOrDefault();
+        return advice is null ? survey : throw new CommandException(ExitCode.Error, advice);
+    }
 
     private async Task<Member> AddAsync(ClusterSurvey survey, Member leaving, bool isGone)
     {

@@ -30,10 +30,13 @@ internal sealed class ClusterProbe(Session session, MemberReads reads, TlsFiles 
         ? new(Finding.Unknown, "refused", $"{member.Name} refuses to tell ({CallErrors.Text(failure)}). Use a user or a certificate with the role root")
         : null;
 
-    private static Finding Silence(MemberFacts member, CallException? failure)
+    private static Finding Silence(MemberFacts member, ClusterSurvey survey)
     {
         if (member.Member.ClientURLs.Count == 0)
             return new(Finding.Obstacle, "unstarted", $"{member.Name} was added, but has never started. Start it, or run `tenetctl member remove {member.Member.ID:x}`");
+        if (survey.TlsAdviceFor(member.Member) is { } advice)
+            return new(Finding.Unknown, "refused", advice);
+        CallException? failure = survey.FailureOf(member.Member);
         string reason = failure?.Message ?? "another member answers there";
         return RefusalOf(member, failure) ?? new(
             Finding.Obstacle, "unreachable", $"{member.Name} does not answer at {string.Join(", ", member.Member.ClientURLs)} ({reason}). Start it, or add its address to --endpoints");
@@ -43,7 +46,7 @@ internal sealed class ClusterProbe(Session session, MemberReads reads, TlsFiles 
     {
         MemberFacts member = new(listed);
         if (survey.AnyAnswerOf(listed) is not { } answer)
-            return member with { Trouble = Silence(member, survey.FailureOf(listed)) };
+            return member with { Trouble = Silence(member, survey) };
         member = member with { Url = answer.Url, Status = answer.Status };
         if (answer.Status is not { } status)
             return member with { Trouble = new(Finding.Unknown, "refused", $"{member.Name} is a learner, where nobody can log in. Use root's certificate, or promote or remove it") };

@@ -80,6 +80,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         /// <summary>Completes when it is asked for the status.</summary>
         public Task Asked => _asked.Task;
 
+        public int StatusCalls { get; private set; }
+
         public int CopyCalls { get; private set; }
 
         public void Write() => Status.MergeFrom(new BackupStatusResponse
@@ -93,7 +95,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         public async Task ListenAsync(bool knowsBackup, TlsServer? tls = null)
         {
             Method[] backup = knowsBackup ? [Serve(BackupStatusMethod, StatusAsync), Serve(BackupCopyMethod, CopyAsync)] : [];
-            Method[] etcd = [Serve(ClusterMethods.MemberList, ListAsync), Serve(AuthMethods.Authenticate, LoginAsync), Serve(MaintenanceMethods.Status, (_, _) => new(Raft))];
+            Method[] etcd = [Serve(ClusterMethods.MemberList, ListAsync), Serve(AuthMethods.Authenticate, LoginAsync), Serve(MaintenanceMethods.Status, RaftAsync)];
             RpcListener listener = new(tls is null ? "http://127.0.0.1:0" : "https://127.0.0.1:0") { Tls = tls };
             await StopAsync();
             _server = await GrpcServer.StartAsync(new() { Listeners = [listener], Methods = [.. backup, .. etcd], Metrics = new MetricRegistry() });
@@ -106,6 +108,12 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             if (Interlocked.Exchange(ref _server, null) is { } server)
                 await server.DisposeAsync();
+        }
+
+        private ValueTask<StatusResponse> RaftAsync(StatusRequest request, CallContext context)
+        {
+            StatusCalls++;
+            return new(new StatusResponse(Raft) { Header = Status.Header });
         }
 
         private Task HangAsync(CallContext context) => Hangs ? Task.Delay(Timeout.Infinite, context.Cancellation) : Task.CompletedTask;
