@@ -65,7 +65,23 @@ public sealed class PeriodicTaskTests
         Assert.Equal("the member stops: planted", member.Run(member.Member.Failure));
     }
 
-    private static TestMember Started()
+    [Fact]
+    public void An_exception_of_the_plan_is_logged_and_reported_while_the_member_serves()
+    {
+        Machine plan = new();
+        using TestMember member = Started(plan);
+        plan.Failure = new InvalidOperationException("planted");
+        member.RunFor(TimeSpan.FromSeconds(65));
+        Assert.Single(member.Log.Lines, static line => line.Contains("planted", StringComparison.Ordinal));
+        Assert.EndsWith("The cause: planted", Assert.Single(Failing(member)).Text, StringComparison.Ordinal);
+        member.Put("serves", "meanwhile");
+
+        plan.Failure = null;
+        member.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Empty(Failing(member));
+    }
+
+    private static TestMember Started(Machine? plan = null)
     {
         // With data, the member needs no answer from its plan.
         TestMember founder = TestMember.Started();
@@ -83,7 +99,7 @@ public sealed class PeriodicTaskTests
                 CompactHashCheckTime = often,
                 CorruptCheckTime = often,
             },
-            replace: environment => environment with { KeepsTimes = true, Archive = new DirectoryStore(founder.Disk, "/archive"), Plan = new Machine(), Machine = new Machine() });
+            replace: environment => environment with { KeepsTimes = true, Archive = new DirectoryStore(founder.Disk, "/archive"), Plan = plan ?? new Machine(), Machine = new Machine() });
     }
 
     private static void Plant(PeriodicTask task, Func<Task> run) =>
@@ -97,6 +113,8 @@ public sealed class PeriodicTaskTests
 
     private sealed class Machine : IPlanSource, IMachineSecrets
     {
+        public Exception? Failure { get; set; }
+
         public bool RequiresAuthentication => false;
 
         public string AdviceAfterLoss => "";
@@ -107,7 +125,8 @@ public sealed class PeriodicTaskTests
 
         public Task Compared => Task.CompletedTask;
 
-        public Task<ClusterPlan> ReadAsync(CancellationToken cancellation) => Task.FromResult(new ClusterPlan([new("n1", TestMember.Options.AdvertisePeerUrls[0])]));
+        public Task<ClusterPlan> ReadAsync(CancellationToken cancellation) =>
+            Failure is null ? Task.FromResult(new ClusterPlan([new("n1", TestMember.Options.AdvertisePeerUrls[0])])) : throw Failure;
 
         public Task<FoundingMark?> ReadMarkAsync(CancellationToken cancellation) => Task.FromResult<FoundingMark?>(null);
 

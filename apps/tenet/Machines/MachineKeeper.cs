@@ -16,15 +16,13 @@ internal sealed class MachineKeeper : IAsyncDisposable
     private const string Questions = "ask the other machines";
     private const double LagSecondsMax = 5;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan UrgentInterval = TimeSpan.FromMilliseconds(100);
-
     private readonly CancellationTokenSource _stopping = new();
     private readonly Machine _machine;
     private readonly TimeProvider _clock;
     private readonly ILog _log;
     private readonly VerdictKeeper _verdicts;
     private readonly CertificateKeeper _certificates;
+    private readonly DutyRunner _duties;
     private Task _running = Task.CompletedTask;
     private bool _isListed;
 
@@ -33,6 +31,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
         (_machine, _clock, _log) = (machine, clock, log);
         _verdicts = new VerdictKeeper(machine, clock, _stopping.Token);
         _certificates = new CertificateKeeper(machine, clock, log, _stopping.Token);
+        _duties = new DutyRunner(clock, machine.Failures, Ended, _stopping.Token);
     }
 
     /// <inheritdoc cref="VerdictKeeper.Ended"/>
@@ -50,9 +49,9 @@ internal sealed class MachineKeeper : IAsyncDisposable
         foreach (EtcdUrl url in options.ListenPeerUrls)
             MemberRun.RefuseTakenAddress(url, options.SocketReuse);
         MachineKeeper keeper = new(machine, clock, log);
-        await keeper.TryAsync(Certificates, () => Task.Run(machine.Certificates.FinishKeyChange));
-        await keeper.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
-        await keeper.TryAsync(Certificates, keeper._certificates.StepAsync);
+        await keeper._duties.TryAsync(Certificates, () => Task.Run(machine.Certificates.FinishKeyChange));
+        await keeper._duties.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
+        await keeper._duties.TryAsync(Certificates, keeper._certificates.StepAsync);
         machine.Plan.Listen = keeper._verdicts.ListenAsync;
         keeper._running = keeper.RunAsync();
         return keeper;
@@ -63,71 +62,23 @@ internal sealed class MachineKeeper : IAsyncDisposable
         await _stopping.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_machine.WasRemoved)
-            await TryAsync("store the verdict", () => Task.Run(() => _verdicts.End(Verdict.Removed)));
+            await _duties.TryAsync("store the verdict", () => Task.Run(() => _verdicts.End(Verdict.Removed)));
         _stopping.Dispose();
     }
 
     private Task RunAsync() => Task.WhenAll(
-        FollowAsync(Certificates, KeepCertificatesAsync),
-        FollowAsync("revoke the certificates of removed users and members", RevokeAsync),
-        RepeatAsync(Questions, _verdicts.AskAbsentAsync),
-        CallFormerAsync(),
-        RepeatAsync("ask the machines that have called", _verdicts.AskCallersAsync),
-        RepeatAsync("put this machine's address into the member list", FollowAddressAsync),
-        RepeatAsync("note that this member serves", NoteServiceAsync));
+        _duties.FollowAsync(Certificates, ClusterState, KeepCertificatesAsync),
+        _duties.FollowAsync("revoke the certificates of removed users and members", ClusterState, RevokeAsync),
+        _duties.RepeatAsync(Questions, _verdicts.AskAbsentAsync),
+        _duties.OverlapAsync("call the former addresses", _verdicts.AskFormerAsync),
+        _duties.RepeatAsync("ask the machines that have called", _verdicts.AskCallersAsync),
+        _duties.RepeatAsync("put this machine's address into the member list", FollowAddressAsync),
+        _duties.RepeatAsync("note that this member serves", NoteServiceAsync));
 
-    private async Task RepeatAsync(string duty, Func<Task> step)
-    {
-        while (true)
-        {
-            await Task.Delay(Interval, _clock, _stopping.Token);
-            await TryAsync(duty, step);
-        }
-    }
-
-    /// <summary>These rounds overlap, so a machine that comes back is called within a second, also beside a dead address.</summary>
-    private async Task CallFormerAsync()
-    {
-        while (true)
-        {
-            _ = TryAsync("call the former addresses", _verdicts.AskFormerAsync);
-            await Task.Delay(Interval, _clock, _stopping.Token);
-        }
-    }
-
-    /// <summary>Also runs the step soon after each change of the record, the users or the members.</summary>
-    private async Task FollowAsync(string duty, Func<Task> step)
-    {
-        object? Inputs() => _machine.Connected?.Revoker.Inputs;
-        object? seen = null;
-        long ranAt = _clock.GetTimestamp();
-        while (true)
-        {
-            await Task.Delay(UrgentInterval, _clock, _stopping.Token);
-            if (Equals(seen, Inputs()) && _clock.GetElapsedTime(ranAt) < Interval)
-                continue;
-            (seen, ranAt) = (Inputs(), _clock.GetTimestamp());
-            await TryAsync(duty, step);
-        }
-    }
+    /// <summary>Changes with the record, the users and the members.</summary>
+    private object? ClusterState() => _machine.Connected?.Revoker.Inputs;
 
     private Task RevokeAsync() => _machine.Files.Compared.IsCompleted && _machine.Connected is { } member ? member.Revoker.KeepAsync(_stopping.Token) : Task.CompletedTask;
-
-    private async Task TryAsync(string duty, Func<Task> step)
-    {
-        try
-        {
-            if (!Ended.IsCompleted)
-                await step();
-            _machine.Failures.Clear(duty);
-        }
-        catch (Exception failure)
-        {
-            // All exceptions: the member serves with what it has, and its metrics report certificates that are overdue.
-            if (!_stopping.IsCancellationRequested)
-                _machine.Failures.Report(duty, $"failed to {duty}; trying again", failure);
-        }
-    }
 
     private async Task KeepCertificatesAsync()
     {

@@ -16,11 +16,16 @@ internal sealed class TaskFailures(ILog log, TimeProvider clock) : IFindingRules
     /// <summary>Logs each cause once, however long it lasts.</summary>
     public void Report(string task, string line, Exception failure)
     {
-        Streak? before = _failing.GetValueOrDefault(task);
-        if (failure.Message != before?.Cause)
+        if (failure.Message != _failing.GetValueOrDefault(task)?.Cause)
             log.Warn(line, new LogField("error", failure.Message));
+        Note(task, line, failure);
+    }
+
+    /// <summary>For a task that has a log line of its own.</summary>
+    public void Note(string task, string line, Exception failure)
+    {
         long now = clock.GetTimestamp();
-        _failing[task] = new Streak(line, failure.Message, before?.FirstAt ?? now, now);
+        _failing[task] = new Streak(line, failure.Message, _failing.GetValueOrDefault(task)?.FirstAt ?? now, now);
     }
 
     public void Clear(string task) => _failing.TryRemove(task, out _);

@@ -1,5 +1,6 @@
 using Tenet.Foundation.Logging;
 using Tenet.Server.Apply;
+using Tenet.Server.Findings;
 using Tenet.Server.Messages;
 using Tenet.Server.Plans;
 using Tenet.Server.Requests;
@@ -10,8 +11,19 @@ namespace Tenet.Server.Features.Planning;
 
 /// <summary>What a running member does for its plan (docs/spec/founding.md). While the plan cannot be read, it changes nothing.</summary>
 internal sealed class PlanKeeper(
-    LocalMember member, MemberEnvironment environment, IEngineView state, IHealing healing, MemberData data, MembershipKeeper membership, UserKeeper users, Probes probes)
+    LocalMember member,
+    MemberEnvironment environment,
+    IEngineView state,
+    IHealing healing,
+    MemberData data,
+    MembershipKeeper membership,
+    UserKeeper users,
+    Probes probes,
+    TaskFailures failures)
 {
+    private const string Steps = "steps of the plan";
+    private const string NotAsPlanned = "the cluster is not as planned yet";
+
     /// <summary>How long a stop waits for a shrinking cluster. It is less than the minute that a pod gets to end.</summary>
     private static readonly TimeSpan ShrinkingMax = TimeSpan.FromSeconds(40);
 
@@ -22,6 +34,7 @@ internal sealed class PlanKeeper(
     private readonly Dictionary<string, string?> _problems = [];
     private volatile string _unready = "this member does not serve yet";
     private ClusterView? _membersAtRun;
+    private Exception? _failureInRun;
     private bool _isMarked;
 
     /// <summary>Completes when clients may be served.</summary>
@@ -43,10 +56,15 @@ internal sealed class PlanKeeper(
         }
 
         _membersAtRun = data.Members.Current;
+        _failureInRun = null;
         if (!Ready.IsCompleted && !state.Stopping)
             _unready = await TryAsync("start", BecomeReadyAsync) ?? _unready;
         if (Ready.IsCompleted && state.IsLeader && healing.Serves)
             await TryAsync("plan", LeadAsync);
+        if (_failureInRun is null)
+            failures.Clear(Steps);
+        else
+            failures.Note(Steps, NotAsPlanned, _failureInRun);
     }
 
     /// <summary>
@@ -102,12 +120,13 @@ internal sealed class PlanKeeper(
         }
         catch (Exception failure)
         {
-            // All exceptions: no failure of a plan is a reason to stop serving, or to stop trying.
+            // All exceptions: the plan comes from outside, and is no reason to stop serving. Nor does one failing part slow down the others.
+            _failureInRun = failure;
             problem = failure.Message;
         }
 
         if (problem is not null && problem != _problems.GetValueOrDefault(part) && !state.Stopping)
-            member.Log.Warn("the cluster is not as planned yet", new("part", part), new LogField("reason", problem));
+            member.Log.Warn(NotAsPlanned, new("part", part), new LogField("reason", problem));
         return _problems[part] = problem;
     }
 }

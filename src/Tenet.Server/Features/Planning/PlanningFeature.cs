@@ -12,7 +12,7 @@ internal static class PlanningFeature
             return null;
         MembershipKeeper membership = new(core.Local, core.State, core.Environment.Questions, core.Data.Members, core.Requests.Leadership, core.Cluster);
         UserKeeper users = new(core.Local, core.Requests, core.Auth, core.Environment.Secrets);
-        PlanKeeper keeper = new(core.Local, core.Environment, core.State, core.Healing, core.Data, membership, users, core.Probes);
+        PlanKeeper keeper = new(core.Local, core.Environment, core.State, core.Healing, core.Data, membership, users, core.Probes, core.Tasks.Failures);
         core.Tasks.Disk.Repeat(new Chore("plan", keeper.NextInterval, () => keeper.RunAsync(published: core.Tasks.Versions.Ready)));
         return keeper;
     }
