@@ -43,6 +43,7 @@ internal sealed class MemberCore
         Peers = new PeerService(Local, state, engine.Histories, engine.Healing, Data, Requests, engine.PeerInbox, Lease, Cluster, standing, Hooks);
         Records = new RecordChanges(Local, Environment, Healing, Data.Members, Requests, Hooks);
         Probes = new Probes(Local, state, Healing, Data.Members, Requests.Reads, () => Tasks.LeaderWatch.IsLeaderless);
+        SpaceReports = new SpaceReporter(Local, Data, Space, Hooks);
         Findings = new MemberFindings(Local, Rules());
         Events = new EventsService(Local, Healing, engine.Events, Environment.Files, engine.Copies, Data.Members, Requests);
         Reports = new StatusService(Local, Findings, Data.Members, Requests, Maintenance, Events);
@@ -82,6 +83,8 @@ internal sealed class MemberCore
 
     public RecordChanges Records { get; }
 
+    public SpaceReporter SpaceReports { get; }
+
     public Probes Probes { get; }
 
     public CallGate Gate { get; }
@@ -115,7 +118,7 @@ internal sealed class MemberCore
     [
         new ConsensusRules(Local, State, Environment.Peers, Data.Members),
         new HealingRules(Local.Options, State, Healing, Engine.Healing.Peers, Engine.Votes, Engine.Copies, Data),
-        new SpaceRules(Local, Data, Space, new SpaceReporter(Local, Data, Space, Hooks), Engine.Applying),
+        new SpaceRules(Local, Data, Space, SpaceReports, Engine.Applying),
         new DiskRules(Local.Options, Environment),
         new MemoryRules(Local, Usage, Requests),
         Tasks.Failures,

@@ -20,7 +20,7 @@ internal static class ArchiveErrors
     /// </summary>
     public static EtcdError NotInArchive(string whatTheArchiveLacks) => new(StatusCode.OutOfRange, whatTheArchiveLacks);
 
-    /// <summary>A past state is restored beside the member's own. Make room, ask another member, or restore on another machine with <c>tenetutl</c>.</summary>
+    /// <summary>A past state is restored beside the member's own. Free disk space or memory, ask another member, or restore on another machine with <c>tenetutl</c>.</summary>
     public static EtcdError NoRoomToRestore(string cause) =>
         new(StatusCode.ResourceExhausted, $"this member lacks the disk space or the memory to restore from the archive: {cause}");
 

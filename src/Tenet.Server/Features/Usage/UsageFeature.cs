@@ -1,5 +1,4 @@
 using Tenet.Protocol.Calls;
-using Tenet.Server.Apply;
 
 namespace Tenet.Server.Features.Usage;
 
@@ -16,7 +15,7 @@ internal static class UsageFeature
         GrowthMetrics.Register(core.Metrics, growth, core.Requests.Access);
 
         UsageService callers = new(core.Local.Log, core.Usage, core.Requests);
-        SpaceService space = new(core.Local.Options, core.Usage.Budget, core.Data, core.Requests, growth, new SpaceReporter(core.Local, core.Data, core.Space, core.Hooks));
+        SpaceService space = new(core.Local.Options, core.Usage.Budget, core.Data, core.Requests, growth, core.SpaceReports);
         core.Methods.Unary(Routes.Top, callers.Top);
         core.Methods.Unary(Routes.Disconnect, callers.Disconnect);
         core.Methods.Unary(Routes.Space, space.Space);
