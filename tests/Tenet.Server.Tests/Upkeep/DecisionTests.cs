@@ -52,6 +52,26 @@ public sealed class DecisionTests
     public void A_disk_that_others_fill_costs_no_history_while_nobody_writes() => ForAll(static decision =>
         Assert.DoesNotContain(new UpkeepDecision(decision.Facts with { HasOwnAlarm = false }).Excesses, static limit => limit.Name == SpaceLimits.Disk));
 
+    [Fact]
+    public void A_deletion_is_advised_only_for_a_disk_that_would_take_writes_afterwards()
+    {
+        for (long free = 0; free < 8 << 20; free += 4096)
+        {
+            if (Advice(free, used: 500_000).Steps.Contains(SpaceSteps.DeleteKeys))
+                Assert.False(Advice(free, used: 32_768).IsFull, $"{free} bytes are free");
+        }
+
+        Assert.Equal([SpaceSteps.Raise], Advice(free: 2 << 20, used: 500_000).Steps);
+        Assert.Contains(SpaceSteps.DeleteKeys, Advice(free: 4 << 20, used: 500_000).Steps);
+
+        static SpaceLimit Advice(long free, long used)
+        {
+            DiskSpace disk = DiskSpace.Unknown.Next(500_000, free, hasCopy: false);
+            UpkeepDecision decision = new(new() { FileBytes = 500_000, Pages = new(used), MemoryLimit = Size, Disk = disk, WriteBytesMax = 1 << 20 });
+            return new LimitAdvice(decision, decision.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage();
+        }
+    }
+
     private static void ForAll(Action<UpkeepDecision> check)
     {
         SeededRandom random = new(80);

@@ -13,6 +13,7 @@ internal sealed record DiskSpace(long Capacity, long Free)
 
     private const long ReserveMin = 4 << 20;
     private const long ReserveMax = 64 << 20;
+    private const long EmptyBytes = 64 << 10;
     private const long Endless = long.MaxValue / 16;
 
     /// <summary>For a file system that does not tell its free space.</summary>
@@ -49,6 +50,9 @@ internal sealed record DiskSpace(long Capacity, long Free)
 
     /// <summary>True if no new data fits, whatever is free within the file.</summary>
     public bool IsExhausted => IsLogFull || Free < Reserve / 4;
+
+    /// <summary>True if even an empty database would not leave the reserve free.</summary>
+    public bool IsTooSmall => Capacity - Reserve < EmptyBytes;
 
     /// <summary>True if other programs have taken the reserve. To refuse the cluster's writes would not save this member.</summary>
     public bool IsTaken => Free < Reserve / 8;

@@ -53,7 +53,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
             return [(SpaceSteps.Repair, "The database is damaged, so it is neither compacted nor defragmented. Repair this member first.")];
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsLogKept)
             return [(SpaceSteps.Raise, "Old log segments stay, because the archive lacks them or `--max-wals` is 0. Fix that, or enlarge the disk.")];
-        if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsExhausted)
+        if (limit.Name == SpaceLimits.Disk && (Facts.Disk.IsExhausted || Facts.Disk.IsTooSmall))
             return [.. ForExhaustedDisk()];
         long live = limit.Used - limit.History - limit.Parts.Gaps;
         if (Facts.IsCompacting && live < NearBytes)
@@ -77,7 +77,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
     {
         if (Facts.Disk.IsLogFull)
             yield return (null, "The log has no space for its next segment, on the disk of `--wal-dir` if that is set.");
-        if (decision.ShrinksFile && decision.FitsCopy())
+        if (Facts.Disk.IsExhausted && decision.ShrinksFile && decision.FitsCopy())
             yield return Facts.HasUpkeep ? (null, "Upkeep defragments, which makes the file smaller.") : (SpaceSteps.Defragment, "Defragment the database.");
         yield return (SpaceSteps.Raise, "Deleting keys does not free the disk by itself. Enlarge the disk, or delete other files, but none of the member or of its archive.");
     }
