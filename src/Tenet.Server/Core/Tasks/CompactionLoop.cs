@@ -79,7 +79,7 @@ internal sealed class CompactionLoop(
 
         RevokeViews(now);
         bool prunes = store.IsPruningIndex;
-        bool more = Step(prunes ? pace.IndexKeys : pace.Records(IsAwaited()));
+        bool more = Step(prunes ? pace.BatchLimit : pace.Records(IsAwaited()));
         if (prunes)
             MeasurePruning(member.Clock.GetElapsedTime(now));
         backendWritten();

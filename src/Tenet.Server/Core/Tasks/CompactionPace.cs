@@ -10,7 +10,7 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     private const int GentleFactor = 16;
 
     private const int HurryFactor = 8;
-    private const int HurriedIndexKeys = 1000;
+    private const int HurriedBatchMin = 100;
 
     /// <summary>The pages that one commit copies may take one part in so many of the space that is left on the disk.</summary>
     private const int DiskParts = 8;
@@ -27,8 +27,8 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     /// <summary>It is short when writes are about to wait.</summary>
     public TimeSpan Rest => meter.IsShort ? options.CompactionSleepInterval / HurryFactor : options.CompactionSleepInterval;
 
-    /// <summary>The keys for the next step through the index. Each compaction visits all keys, and that costs no I/O, so a small batch must not keep writes out.</summary>
-    public int IndexKeys => Math.Max(meter.IsShort ? HurriedIndexKeys : 1, options.CompactionBatchLimit);
+    /// <summary>The most keys or records of a step. A tiny batch must not keep writes out for minutes.</summary>
+    public int BatchLimit => Math.Max(meter.IsShort ? HurriedBatchMin : 1, options.CompactionBatchLimit);
 
     private bool HasTime => data.Compactions.IsLastOfUpkeep && meter is { HasUpkeep: true, IsShort: false } && !meter.Decide().IsCompactionUrgent;
 
@@ -46,7 +46,7 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
 
     /// <summary>The records for the next step that deletes.</summary>
     /// <param name="isAwaited">True if a caller waits for the end.</param>
-    public int Records(bool isAwaited) => (int)Math.Clamp(options.CompactionBatchLimit / (!isAwaited && HasTime ? GentleFactor : 1), 1, RecordsPerCommit);
+    public int Records(bool isAwaited) => (int)Math.Clamp(BatchLimit / (!isAwaited && HasTime ? GentleFactor : 1), 1, RecordsPerCommit);
 
     public void OnDeleted(long records)
     {
