@@ -29,6 +29,18 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    public void A_task_that_fails_at_several_members_is_listed_once_for_each_cause()
+    {
+        foreach ((int id, string cause) in new[] { (1, "full"), (2, "denied"), (3, "full") })
+        {
+            Says(id, "task-failing", Levels.Warning, "times");
+            this[id].Report.Findings[^1].Text = cause;
+        }
+
+        Assert.Equal("impaired; warning task-failing m1,m3; warning task-failing m2", Said);
+    }
+
+    [Fact]
     public void Broken_links_are_one_finding_about_the_member_that_has_lost_most()
     {
         foreach (int other in new[] { 1, 3, 4 })

@@ -79,7 +79,7 @@ internal static class CaCommands
     private static string NextStep(ClusterRecord record, RecordedCa old)
     {
         if (MembersOf(record, old).Any())
-            return $"Next: start {Names(MembersOf(record, old))}. A member that is down gets its new certificates when it returns.";
+            return $"Next: start {Names(MembersOf(record, old))}. A member that is down gets its new certificates when it returns. If it runs, see 'tenetctl status' and its log.";
         string[] users = [.. old.Users.Except(record.Ca.Users)];
         return users.Length > 0
             ? $"Next: run 'tenetctl user issue' for {Names(users)}. When the new files are in use, run 'tenetctl ca retire'."

@@ -75,11 +75,11 @@ internal static class ClusterVerdict
         (int, bool, ulong) Suspicion(SurveyedMember one) => (LostBy(one).Count(), one.Listed.IsLearner, one.Listed.ID);
     }
 
-    /// <summary>The worst wording stands for all members that have the same finding.</summary>
+    /// <summary>The worst wording stands for all members that have the same finding. But a task can fail for another cause at each member.</summary>
     private static Finding[] Merged(Finding[] all) =>
     [
         .. all.OrderByDescending(static finding => Levels.Rank(finding.Level))
-            .GroupBy(static finding => (finding.Code, finding.Subject))
+            .GroupBy(static finding => (finding.Code, finding.Subject, finding.Code == "task-failing" ? finding.Text : ""))
             .Select(static same => new Finding(same.First().About()) { Members = { same.SelectMany(static finding => finding.Members).Distinct() } }),
     ];
 
