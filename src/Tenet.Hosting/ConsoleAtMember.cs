@@ -63,6 +63,9 @@ internal sealed class ConsoleAtMember : IDisposable
     /// <summary>The member's <c>--max-request-bytes</c>.</summary>
     public required long RequestBytesMax { get; init; }
 
+    /// <summary>The member's <c>--advertise-client-urls</c>.</summary>
+    public required IReadOnlyList<string> OwnUrls { get; init; }
+
     /// <summary>
     /// True if a request may come from a console, whose users need a token. A member passes calls on with its own certificate, which may name root.
     /// Members of all versions send them without a User-Agent.
@@ -126,8 +129,15 @@ internal sealed class ConsoleAtMember : IDisposable
         if (await ReadBodyAsync(features, Routes.Others.Require(path).BodyBytesMax) is not { } json)
             return ConsoleReply.Refusal(413, 8, "The request is too large.");
         CancellationToken gone = features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
-        return await _calls.Value.SendAsync(member.ClientUrls, call, json, features.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString(), gone);
+        string token = features.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString();
+        bool needsTls = token.Length > 0 && OwnUrls.Count > 0 && OwnUrls.All(UsesTls);
+        string[] urls = [.. member.ClientUrls.Where(url => !needsTls || UsesTls(url))];
+        if (urls.Length == 0 && member.ClientUrls.Count > 0)
+            return ConsoleReply.Refusal(400, 9, "That member has no client URL with TLS, so your login is not sent there. Give it one, or open its own console.");
+        return await _calls.Value.SendAsync(urls, call, json, token, gone);
     }
+
+    private static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase);
 
     /// <returns>Null if it is too large.</returns>
     private static async Task<byte[]?> ReadBodyAsync(IFeatureCollection features, int bytesMax)

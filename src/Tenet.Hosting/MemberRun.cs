@@ -140,7 +140,11 @@ internal sealed class MemberRun : IAsyncDisposable
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
             console = options.Console == ConsoleMode.Off || !options.JsonGateway
                 ? null
-                : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan, options.PeerTls.TrustedCaFile, log) { RequestBytesMax = options.Member.MaxRequestBytes };
+                : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan, options.PeerTls.TrustedCaFile, log)
+                {
+                    RequestBytesMax = options.Member.MaxRequestBytes,
+                    OwnUrls = options.Member.AdvertiseClientUrls,
+                };
             GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, names, console, host, metrics, log), cancellation);
             // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
             if (!plan.DemandsCertificates && !options.SameUserOnly)

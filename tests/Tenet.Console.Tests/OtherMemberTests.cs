@@ -37,4 +37,41 @@ public sealed class OtherMemberTests
         using HttpResponseMessage answer = await http.PostAsync(new Uri($"{url}/console/at/{member.Member.Status.MemberId}/v3/maintenance/status"), empty);
         Assert.Contains(answerPart, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_member_with_TLS_passes_no_login_on_to_one_without()
+    {
+        using TemporaryDirectory directory = new();
+        string[] clientUrls = [Ports.NextUrl(), Ports.NextUrl()];
+        string[] peerUrls = [Ports.NextUrl(), Ports.NextUrl()];
+        Task<TenetMember> Start(int number, string advertised) => TenetMember.StartAsync(new TenetOptions
+        {
+            Member = new()
+            {
+                Name = $"m{number}",
+                DataDirectory = directory[$"m{number}"],
+                AdvertiseClientUrls = [advertised],
+                AdvertisePeerUrls = [peerUrls[number]],
+                InitialCluster = [new("m0", [peerUrls[0]]), new("m1", [peerUrls[1]])],
+            },
+            ListenClientUrls = [EtcdUrl.Parse(clientUrls[number])],
+            ListenPeerUrls = [EtcdUrl.Parse(peerUrls[number])],
+            Console = ConsoleMode.Read,
+        });
+        TenetMember[] members = await Task.WhenAll(Start(0, Ports.NextUrl("https")), Start(1, clientUrls[1]));
+        await using TenetMember asked = members[0], plain = members[1];
+        await Eventually.TrueAsync("both are published", () => asked.Member.Members.All(static member => member.ClientUrls.Count > 0));
+
+        using HttpClient http = new() { DefaultRequestHeaders = { { ConsoleSite.Header, "1" } } };
+        Assert.Contains("dbSize", await StatusAsync(), StringComparison.Ordinal);
+        http.DefaultRequestHeaders.Add("Authorization", "token.1");
+        Assert.Contains("your login is not sent there", await StatusAsync(), StringComparison.Ordinal);
+
+        async Task<string> StatusAsync()
+        {
+            using StringContent empty = new("{}");
+            using HttpResponseMessage answer = await http.PostAsync(new Uri($"{clientUrls[0]}/console/at/{plain.Member.Status.MemberId}/v3/maintenance/status"), empty);
+            return await answer.Content.ReadAsStringAsync();
+        }
+    }
 }

@@ -56,9 +56,9 @@ internal sealed class ClusterSurvey
     /// <summary>Why the call to a client URL of a member failed; null if none did.</summary>
     public CallException? FailureOf(Member member) => member.ClientURLs.Select(_failures.GetValueOrDefault).FirstOrDefault(static failure => failure is not null);
 
-    /// <summary>What to do if a member may run, but only at a client URL without TLS; otherwise null.</summary>
-    public string? TlsAdviceFor(Member member) => AnyAnswerOf(member) is null && member.ClientURLs is [string first, ..] && member.ClientURLs.All(_withoutTls.Contains)
-        ? $"{NameOf(member)} was not asked, because the login would travel without TLS. To allow that, add {TerminalText.Safe(first)} to --endpoints"
+    /// <summary>What to do if a member runs, but only at a client URL without TLS; otherwise null.</summary>
+    public string? TlsAdviceFor(Member member) => AnyAnswerOf(member) is null && member.ClientURLs.FirstOrDefault(_withoutTls.Contains) is { } url
+        ? $"{NameOf(member)} answers only without TLS, unlike the endpoints. To allow logins without TLS, add {TerminalText.Safe(url)} to --endpoints"
         : null;
 
     /// <summary>Refuses a change after which fewer than a majority of the voters would answer.</summary>
@@ -88,17 +88,22 @@ internal sealed class ClusterSurvey
     private async Task<MemberAnswer?> AskAsync(Session session, TenetClient client, TenetClient anonymous, string url)
     {
         Member? owner = Members.FirstOrDefault(member => member.ClientURLs.Contains(url));
-        ClientInvoker calls = (owner is { IsLearner: true } ? anonymous : client).Invoker;
-        Task<StatusResponse> CallAsync() => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded);
+        bool endangersLogin = session.UserName is not null && MemberCall.LacksTls(session, url);
+        ClientInvoker calls = (owner is { IsLearner: true } || endangersLogin ? anonymous : client).Invoker;
+        MemberReply<StatusResponse> reply = await MemberCall.TryAsync(session, () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded));
+        bool wantsLogin = reply.Failure?.Message == EtcdErrors.UserNameIsEmpty.Message;
 
-        // Commands go on at the URL that has answered, with their login.
-        MemberReply<StatusResponse> reply = await (session.UserName is null ? MemberCall.TryAsync(session, CallAsync) : MemberCall.TryIfSafeAsync(session, url, CallAsync));
+        // Commands go on with their login at the URL that has answered. So this call has only shown that the member runs.
+        if (endangersLogin && (reply.Answer is not null || wantsLogin))
+        {
+            _withoutTls.Add(url);
+            return null;
+        }
+
         if (reply.Answer is { } status)
             return new(status.Header.MemberId, url, status);
-        if (owner is { IsLearner: true } && reply.Failure!.Message == EtcdErrors.UserNameIsEmpty.Message)
+        if (owner is { IsLearner: true } && wantsLogin)
             return new(owner.ID, url, null);
-        if (reply.UrlFault == UrlFault.NoTls)
-            _withoutTls.Add(url);
         if (reply.UrlFault == UrlFault.None)
             _failures[url] = reply.Failure!;
         return null;

@@ -8,7 +8,7 @@ namespace Tenet.Ctl.Members;
 /// <summary>One call of a <see cref="MemberSurvey{TAnswer}"/>. No member and no address can make it throw; only the user's interruption does.</summary>
 internal static class MemberCall
 {
-    public const string NoTls = "its client URL has no TLS, unlike the endpoints";
+    public const string NoTls = "its client URL has no TLS, unlike the endpoints. To allow calls without TLS, add it to --endpoints";
 
     /// <summary>Spells an endpoint as the member list does, so that it is not asked twice.</summary>
     public static string WithScheme(string endpoint) =>
@@ -18,7 +18,7 @@ internal static class MemberCall
     public static async Task<MemberReply<T>> TryIfSafeAsync<T>(Session session, string url, Func<Task<T>> call)
         where T : class
     {
-        if (session.Addresses.All(UsesTls) && !UsesTls(url))
+        if (LacksTls(session, url))
             return new(null, new(StatusCode.FailedPrecondition, NoTls)) { UrlFault = UrlFault.NoTls };
         return await TryAsync(session, call);
     }
@@ -43,6 +43,8 @@ internal static class MemberCall
             return new(null, new(StatusCode.DeadlineExceeded, CallErrors.DeadlineExceeded));
         }
     }
+
+    public static bool LacksTls(Session session, string url) => session.Addresses.All(UsesTls) && !UsesTls(url);
 
     public static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase) || url.StartsWith("unixs:", StringComparison.OrdinalIgnoreCase);
 }

@@ -135,7 +135,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         return survey;
     }
 
-    /// <summary>A member that was not asked must not pass for dead: it would be removed before its replacement has the data.</summary>
+    /// <summary>A member without TLS must not pass for dead: it would be removed before its replacement has the data.</summary>
     private async Task<ClusterSurvey> SurveyAsync(bool linearizable = true)
     {
         ClusterSurvey survey = await ClusterSurvey.TakeAsync(session, _client, _anonymous, linearizable).WaitAsync(interrupted);

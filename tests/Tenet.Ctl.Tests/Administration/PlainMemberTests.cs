@@ -6,6 +6,8 @@ namespace Tenet.Ctl.Tests.Administration;
 /// <summary>The endpoints have TLS, and the member list names a client URL without it.</summary>
 public sealed class PlainMemberTests
 {
+    private const string Login = "--user=root:secret";
+
     [Theory]
     [InlineData("member replace m2 --peer-urls=http://127.0.0.1:1")]
     [InlineData("migrate")]
@@ -18,14 +20,20 @@ public sealed class PlainMemberTests
         await cluster[1].ListenAsync(knowsBackup: true, new TlsServer(new() { CertFile = pair.CertFile, KeyFile = pair.KeyFile }, ListenerKind.Clients, new RecordingLog()));
         string[] words = [.. command.Split(' '), "--cacert", root.File, "--dial-timeout=30s", "--command-timeout=30s"];
 
-        (int exitCode, string output, string error) = await Tool.RunAsync([.. words, "--user=root:secret", $"--endpoints={cluster[1].Url}"]);
-        Assert.NotEqual(0, exitCode);
-        Assert.Contains($"To allow that, add {cluster[2].Url} to --endpoints", output + error, StringComparison.Ordinal);
-        Assert.Equal(0, cluster[2].StatusCalls);
+        string advice = $"To allow logins without TLS, add {cluster[2].Url} to --endpoints";
+        Assert.Contains(advice, await RunAsync(cluster[1].Url, Login), StringComparison.Ordinal);
+        Assert.DoesNotContain(advice, await RunAsync(cluster[1].Url), StringComparison.Ordinal);
+        Assert.False(cluster[2].HasSeenLogin);
+        Assert.DoesNotContain(advice, await RunAsync($"{cluster[1].Url},{cluster[2].Url}", Login), StringComparison.Ordinal);
+        Assert.True(cluster[2].HasSeenLogin);
 
-        await Tool.RunAsync([.. words, "--user=root:secret", $"--endpoints={cluster[1].Url},{cluster[2].Url}"]);
-        Assert.Equal(1, cluster[2].StatusCalls);
-        await Tool.RunAsync([.. words, $"--endpoints={cluster[1].Url}"]);
-        Assert.Equal(2, cluster[2].StatusCalls);
+        await cluster[2].StopAsync();
+        Assert.Matches("No answer from m2|m2 does not answer", await RunAsync(cluster[1].Url, Login, "--command-timeout=4s"));
+
+        async Task<string> RunAsync(string endpoints, params string[] more)
+        {
+            (_, string output, string error) = await Tool.RunAsync([.. words, $"--endpoints={endpoints}", .. more]);
+            return output + error;
+        }
     }
 }

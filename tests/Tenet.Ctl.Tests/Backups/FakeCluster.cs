@@ -80,7 +80,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         /// <summary>Completes when it is asked for the status.</summary>
         public Task Asked => _asked.Task;
 
-        public int StatusCalls { get; private set; }
+        /// <summary>True once it has got a password, or a status request with a token.</summary>
+        public bool HasSeenLogin { get; private set; }
 
         public int CopyCalls { get; private set; }
 
@@ -112,7 +113,7 @@ internal sealed class FakeCluster : IAsyncDisposable
 
         private ValueTask<StatusResponse> RaftAsync(StatusRequest request, CallContext context)
         {
-            StatusCalls++;
+            HasSeenLogin |= context.RequestHeader("token") is not null;
             return new(new StatusResponse(Raft) { Header = Status.Header });
         }
 
@@ -121,6 +122,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         private async ValueTask<AuthenticateResponse> LoginAsync(AuthenticateRequest request, CallContext context)
         {
             await HangAsync(context);
+            HasSeenLogin = true;
             return request.Password == "secret" ? new() { Token = "token" } : throw EtcdErrors.AuthFailed.ToException();
         }
 
