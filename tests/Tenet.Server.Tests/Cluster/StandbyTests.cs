@@ -44,6 +44,19 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public void A_note_that_the_disk_has_refused_is_written_later_although_the_standby_is_cut_off()
+    {
+        _standby.Disk.Faults = new RefusedNote();
+        _cluster.RunFor(TimeSpan.FromSeconds(10));
+        DateTimeOffset cutAt = _cluster.Clock.GetUtcNow();
+        _cluster.Network.Connects = (from, to) => from != _standby.Id && to != _standby.Id;
+        _cluster.RunFor(TimeSpan.FromSeconds(10));
+        _standby.Disk.Faults = null;
+        _cluster.RunFor(TimeSpan.FromSeconds(20));
+        Assert.InRange((cutAt - StandbyNote.Read(_standby.Disk, "/data/member")!.Time).TotalSeconds, 0, 1.1);
+    }
+
+    [Fact]
     public void It_is_promoted_only_without_the_flag()
     {
         MemberPromoteResponse Promote() => _cluster.Run(_cluster.FollowerOf(_cluster.Leader).Running.Cluster.MemberPromote(new MemberPromoteRequest { ID = _standby.Id }, _cluster.Call));
@@ -82,5 +95,14 @@ public sealed class StandbyTests
 
         Assert.Equivalent(new StandbyNote(0xabc, new DateTimeOffset(2026, 5, 1, 12, 0, 0, TimeSpan.Zero), 42, ["https://a:2380", "https://b:2380"]), Read(Sample));
         Assert.Null(Read(Sample.Replace("T12", "T13", StringComparison.Ordinal)));
+    }
+
+    private sealed class RefusedNote : IDiskFaults
+    {
+        public void Before(in DiskEvent operation)
+        {
+            if (operation.Path.Contains("/standby", StringComparison.Ordinal))
+                throw new IOException("no space left on device");
+        }
     }
 }

@@ -60,7 +60,14 @@ internal sealed class Standby(LocalMember member, MemberEnvironment environment,
         Volatile.Write(ref _confirmedAt, now);
     }
 
-    private void Save() => Interlocked.Exchange(ref _unsaved, null)?.Write(environment.Files, member.Options.MemberDirectory);
+    /// <summary>A note is kept until it is written, because a standby that is cut off meanwhile gets no newer one.</summary>
+    private void Save()
+    {
+        if (Volatile.Read(ref _unsaved) is not { } note)
+            return;
+        note.Write(environment.Files, member.Options.MemberDirectory);
+        Interlocked.CompareExchange(ref _unsaved, null, note);
+    }
 
     private async Task SearchAsync()
     {
