@@ -164,10 +164,11 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
     private void Review()
     {
         _ledger.Admission.Trim();
-        long wanted = GrantInTurn(out TimeSpan withoutGrant);
+        Waiter? next = GrantInTurn(out TimeSpan withoutGrant);
+        long wanted = next?.Bytes ?? 0;
         if (wanted == 0 && Held <= Capacity)
             return;
-        _shedding.Run(wanted, withoutGrant);
+        _shedding.Run(next?.Call, wanted, withoutGrant);
         if (Interlocked.Exchange(ref _isWatched, 1) == 0)
             _ = ReviewLaterAsync();
     }
@@ -180,8 +181,8 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
         Review();
     }
 
-    /// <returns>The bytes that the next waiter wants; 0 if none is left.</returns>
-    private long GrantInTurn(out TimeSpan withoutGrant)
+    /// <returns>The next waiter; null if none is left.</returns>
+    private Waiter? GrantInTurn(out TimeSpan withoutGrant)
     {
         lock (_lock)
         {
@@ -193,7 +194,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
             while (next is { Value.ForRequest: false } && NextNeedsLock(onlyRequests: true) is { } request && FitsPartOfRequests(request.Value))
                 GrantNeedsLock(request);
             withoutGrant = next is null ? TimeSpan.Zero : _ledger.Clock.GetElapsedTime(_lastGrantAt);
-            return next?.Value.Bytes ?? 0;
+            return next?.Value;
         }
     }
 

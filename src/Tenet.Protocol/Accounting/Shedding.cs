@@ -25,9 +25,10 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
     private long _ranAt;
     private long _loggedAt;
 
-    /// <param name="wanted">The bytes that the next waiter needs.</param>
+    /// <param name="waiter">The call whose turn is next; null if none waits.</param>
+    /// <param name="wanted">The bytes that it needs.</param>
     /// <param name="withoutGrant">How long waiters have got nothing.</param>
-    public void Run(long wanted, TimeSpan withoutGrant)
+    public void Run(CallAccount? waiter, long wanted, TimeSpan withoutGrant)
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 1)
             return;
@@ -36,7 +37,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
             bool isInDanger = budget.Held > budget.Ceiling;
             if (ledger.Clock.GetElapsedTime(_ranAt) < (isInDanger ? PauseInDanger : Pause))
                 return;
-            Shed(wanted, isInDanger, isStarving: withoutGrant > StarvationTime);
+            Shed(waiter, wanted, isInDanger, isStarving: withoutGrant > StarvationTime);
             _ranAt = ledger.Clock.GetTimestamp();
         }
         finally
@@ -45,7 +46,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         }
     }
 
-    private void Shed(long wanted, bool isInDanger, bool isStarving)
+    private void Shed(CallAccount? waiter, long wanted, bool isInDanger, bool isStarving)
     {
         List<CallAccount> calls = ledger.OpenCalls();
         calls.RemoveAll(static call => call.Connection.Slot is not null && call.Connection.InBudget(call) == 0);
@@ -54,8 +55,10 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         List<Holder> holders = [.. calls.Where(static call => call.ShedReason is null).GroupBy(static call => call.Caller).Select(static group => new Holder(group))];
         long goal = budget.Capacity - Math.Min(wanted, budget.ReservationMax);
         held = Take(holders, held, goal - budget.Capacity / 8, static call => call.Held >= WorthEnding && call.IsStalledFor(StallTime));
+
+        // To close the waiter's connection would end the call that the memory is for, and again at each retry.
         if (isStarving || (isInDanger && held > budget.Ceiling))
-            Take(holders, held, isStarving ? goal : budget.Capacity, static _ => true);
+            Take(holders, held, isStarving ? goal : budget.Capacity, call => isInDanger || call != waiter?.Connection.Own);
         Log(holders);
     }
 

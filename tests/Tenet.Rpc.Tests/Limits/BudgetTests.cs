@@ -35,6 +35,24 @@ public sealed class BudgetTests : ICallOwner
         await answering.WaitAsync(TestServer.MaxWait);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public async Task Idle_connections_are_closed_for_a_starving_call_but_not_its_own(int place)
+    {
+        VirtualClock clock = new();
+        UsageLedger ledger = new(64 << 10, TimeSpan.FromSeconds(1), new RecordingLog(), scheduler: new Scheduler(clock));
+        var connections = new ConnectionAccount[6];
+        foreach (int i in Enumerable.Range(0, connections.Length))
+            connections[i] = ledger.Connect(remote: null, commonName: null, isTls: false, () => connections[i].Closed());
+
+        CallAccount call = connections[place].Open(this, token: null, now: 0);
+        Task reserving = call.ReserveAsync(ledger.Budget.ReservationMax, CancellationToken.None).AsTask();
+        await clock.AdvanceUntilAsync("the call has its memory", () => reserving.IsCompleted);
+        Assert.Contains(connections, static connection => connection.Own.ShedReason is not null);
+        Assert.Null(connections[place].Own.ShedReason);
+    }
+
     [Fact]
     public async Task A_WebSocket_between_two_messages_is_not_stalled_and_is_told_if_it_is_shed()
     {
