@@ -41,7 +41,7 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
             throw new CallException(StatusCode.Unavailable, "the member has no client URL yet");
         string[] urls = [.. member.ClientURLs.Where(url => !NeedsTls || MemberCall.UsesTls(url))];
         if (urls.Length == 0)
-            throw new CallException(StatusCode.FailedPrecondition, MemberCall.NoTls);
+            throw new CallException(StatusCode.FailedPrecondition, MemberCall.NoTls(member.ClientURLs[0]));
         foreach (string url in urls.SkipLast(1))
         {
             ClusterCalls candidate = new(calls.At(url), options);

@@ -88,7 +88,7 @@ internal sealed class ClusterSurvey
     private async Task<MemberAnswer?> AskAsync(Session session, TenetClient client, TenetClient anonymous, string url)
     {
         Member? owner = Members.FirstOrDefault(member => member.ClientURLs.Contains(url));
-        bool endangersLogin = session.UserName is not null && MemberCall.LacksTls(session, url);
+        bool endangersLogin = MemberCall.ExposesLogin(session, url);
         ClientInvoker calls = (owner is { IsLearner: true } || endangersLogin ? anonymous : client).Invoker;
         MemberReply<StatusResponse> reply = await MemberCall.TryAsync(session, () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded));
         bool wantsLogin = reply.Failure?.Message == EtcdErrors.UserNameIsEmpty.Message;

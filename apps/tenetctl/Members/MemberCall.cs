@@ -8,7 +8,8 @@ namespace Tenet.Ctl.Members;
 /// <summary>One call of a <see cref="MemberSurvey{TAnswer}"/>. No member and no address can make it throw; only the user's interruption does.</summary>
 internal static class MemberCall
 {
-    public const string NoTls = "its client URL has no TLS, unlike the endpoints. To allow calls without TLS, add it to --endpoints";
+    /// <summary>Why a member was not called, and what to do.</summary>
+    public static string NoTls(string url) => $"its client URL has no TLS, unlike the endpoints. To allow calls and logins without TLS, add {TerminalText.Safe(url)} to --endpoints";
 
     /// <summary>Spells an endpoint as the member list does, so that it is not asked twice.</summary>
     public static string WithScheme(string endpoint) =>
@@ -19,7 +20,7 @@ internal static class MemberCall
         where T : class
     {
         if (LacksTls(session, url))
-            return new(null, new(StatusCode.FailedPrecondition, NoTls)) { UrlFault = UrlFault.NoTls };
+            return new(null, new(StatusCode.FailedPrecondition, NoTls(url))) { UrlFault = UrlFault.NoTls };
         return await TryAsync(session, call);
     }
 
@@ -44,9 +45,12 @@ internal static class MemberCall
         }
     }
 
-    public static bool LacksTls(Session session, string url) => session.Addresses.All(UsesTls) && !UsesTls(url);
+    /// <summary>True if a call to the URL would send the session's password or token in the clear, although the user has asked for TLS.</summary>
+    public static bool ExposesLogin(Session session, string url) => session.UserName is not null && LacksTls(session, url);
 
     public static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase) || url.StartsWith("unixs:", StringComparison.OrdinalIgnoreCase);
+
+    private static bool LacksTls(Session session, string url) => session.Addresses.All(UsesTls) && !UsesTls(url);
 }
 
 /// <summary>An answer, or why there is none.</summary>

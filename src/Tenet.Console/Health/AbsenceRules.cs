@@ -123,7 +123,8 @@ internal static class AbsenceRules
             Gaps.Denied => "Ask again as root.",
             Gaps.Expired => "Get a new one from your CA. In a cluster from `tenet init`, root runs `tenetctl user issue USER` on a member's machine.",
             Gaps.Login => "If you have named no user, sign in or give tenetctl `--user`. A password works only at members that have a quorum; a client certificate works without.",
-            _ => "Check that no certificate has expired, and that both sides trust the other's. If `--advertise-client-urls` does not lead there, add its client URL to `--endpoints`.",
+            _ => "If a certificate is the cause, check that none has expired, and that both sides trust the other's. "
+                + "If `--advertise-client-urls` does not lead there, add its client URL to `--endpoints`.",
         },
         names);
 

@@ -11,7 +11,9 @@ public sealed class PlainMemberTests
     [Theory]
     [InlineData("member replace m2 --peer-urls=http://127.0.0.1:1")]
     [InlineData("migrate")]
-    public async Task A_login_goes_there_only_if_the_user_names_the_URL(string command)
+    [InlineData("top --cluster", false)]
+    [InlineData("disconnect user:app --cluster", false)]
+    public async Task A_login_goes_there_only_if_the_user_names_the_URL(string command, bool looksForDeadMembers = true)
     {
         using TemporaryDirectory directory = new();
         using TestAuthority root = new(directory.Path);
@@ -20,7 +22,7 @@ public sealed class PlainMemberTests
         await cluster[1].ListenAsync(knowsBackup: true, new TlsServer(new() { CertFile = pair.CertFile, KeyFile = pair.KeyFile }, ListenerKind.Clients, new RecordingLog()));
         string[] words = [.. command.Split(' '), "--cacert", root.File, "--dial-timeout=30s", "--command-timeout=30s"];
 
-        string advice = $"To allow logins without TLS, add {cluster[2].Url} to --endpoints";
+        string advice = $"logins without TLS, add {cluster[2].Url} to --endpoints";
         Assert.Contains(advice, await RunAsync(cluster[1].Url, Login), StringComparison.Ordinal);
         Assert.DoesNotContain(advice, await RunAsync(cluster[1].Url), StringComparison.Ordinal);
         Assert.False(cluster[2].HasSeenLogin);
@@ -28,7 +30,7 @@ public sealed class PlainMemberTests
         Assert.True(cluster[2].HasSeenLogin);
 
         await cluster[2].StopAsync();
-        Assert.Matches("No answer from m2|m2 does not answer", await RunAsync(cluster[1].Url, Login, "--command-timeout=4s"));
+        Assert.Matches(looksForDeadMembers ? "No answer from m2|m2 does not answer" : "m2 cannot be asked", await RunAsync(cluster[1].Url, Login, "--command-timeout=4s"));
 
         async Task<string> RunAsync(string endpoints, params string[] more)
         {
