@@ -88,6 +88,8 @@ internal static class MemberProcess
         {
             log.Warn("server error", new LogField("error", removed.Message));
             log.Warn("data-dir used by this member must be removed", new LogField("data-dir", options.Member.DataDirectory));
+            if (options.Plan is null)
+                log.Warn("to make it a member again, run 'tenetctl member add', then start it with an empty data directory and the settings that this prints");
             return EndAsRemoved();
         }
         catch (Exception problem) when (problem is MemberStartException or CorruptionException or UnsupportedEntryException or InvariantException or IOException or UnauthorizedAccessException)

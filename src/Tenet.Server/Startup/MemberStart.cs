@@ -88,8 +88,8 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         }
         catch (Exception failure) when (IsDamage(failure) && !Heals)
         {
-            if (options.SelfHeal)
-                environment.Log.Error("a damaged member does not heal with --force-new-cluster; if the other members run, start it without that flag");
+            string flag = options.SelfHeal ? "--force-new-cluster" : "--self-heal=false";
+            environment.Log.Error($"a damaged member does not heal with {flag}; if the other members run, start it without that flag");
             environment.Log.Error($"the data of this member is damaged. If no other member has it, {DamageReport.AdviceFor(options, environment)}");
             throw;
         }

@@ -235,6 +235,20 @@ public sealed class ReplacementTests
         Assert.Single(late.Copies);
     }
 
+    [Fact]
+    public void With_healing_off_a_damaged_member_advises_a_start_without_the_flag_and_that_heals_it()
+    {
+        TestCluster cluster = Filled();
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        DamageLog(damaged);
+        damaged.Options = damaged.Options with { SelfHeal = false };
+        Assert.ThrowsAny<IOException>(damaged.Start);
+        Assert.True(damaged.Log.Has("a damaged member does not heal with --self-heal=false; if the other members run, start it without that flag"));
+
+        damaged.Options = damaged.Options with { SelfHeal = true };
+        RequireHeals(cluster, damaged, keepsId: false);
+    }
+
     [Theory]
     [InlineData("replaced ID")]
     [InlineData("damaged log")]

@@ -38,7 +38,7 @@ internal sealed class TaskFailures(ILog log, TimeProvider clock) : IFindingRules
     private static Finding Failing(string task, Streak streak) => Finding.Of(
         "task-failing", Levels.Warning, "A background task keeps failing",
         $"{Phrases.Sentence(streak.Line)} The cause: {streak.Cause}",
-        "Remove the cause. The member tries again by itself.", task);
+        "Remove the cause. The member tries again by itself, but it may wait a minute or more between tries.", task);
 
     private sealed record Streak(string Line, string Cause, long FirstAt, long LastAt);
 }
