@@ -71,7 +71,7 @@ public sealed partial class ClientInvoker
         }
         catch (CallException failure)
         {
-            throw FailureKinds.Typed(failure, repetition is { MayHaveWritten: true });
+            throw FailureKinds.Typed(failure, method.Path, repetition is { MayHaveWritten: true });
         }
     }
 

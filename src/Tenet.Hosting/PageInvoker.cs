@@ -71,6 +71,6 @@ internal sealed class PageInvoker(PageCalls calls) : ICallInvoker
             return;
         cancellation.ThrowIfCancellationRequested();
         CallException failure = deadline.IsCancellationRequested ? new(StatusCode.DeadlineExceeded, EtcdErrors.ContextDeadlineExceeded.Message) : new(error.Code, error.Message);
-        throw FailureKinds.Typed(failure, mayHaveWritten: method.Path == KvMethods.Txn.Path && FailureKinds.MayHaveRun(failure));
+        throw FailureKinds.Typed(failure, method.Path, mayHaveWritten: method.Path == KvMethods.Txn.Path && FailureKinds.MayHaveRun(failure));
     }
 }

@@ -3,9 +3,11 @@ using Tenet.Protocol.Errors;
 
 namespace Tenet.Client;
 
-/// <summary>Gives a failure the type by which callers tell it from others. Code and text stay etcd's.</summary>
+/// <summary>Gives a failure the type by which callers tell it from others. Code and text of etcd's calls stay etcd's.</summary>
 internal static class FailureKinds
 {
+    private const string OwnCalls = "/tenetpb.";
+
     /// <summary>Temporary refusals that a member gives before it proposes anything.</summary>
     private static readonly HashSet<string> s_notStarted =
     [
@@ -67,6 +69,14 @@ internal static class FailureKinds
         if (IsTooLarge(failure))
             return new TooLargeException(code, text, inner) { NeverSent = neverSent, IsTooLarge = failure.IsTooLarge };
         return failure;
+    }
+
+    /// <summary>Like <see cref="Typed(CallException, bool)"/>, and also tells a call of Tenet's own that the endpoint lacks.</summary>
+    public static CallException Typed(CallException failure, string path, bool mayHaveWritten = false)
+    {
+        if (failure.Code != StatusCode.Unimplemented || !path.StartsWith(OwnCalls, StringComparison.Ordinal))
+            return Typed(failure, mayHaveWritten);
+        return new UnsupportedException(failure.Code, $"this endpoint cannot answer {path}: it is etcd, an older Tenet or a gRPC proxy ({failure.Message})", failure.InnerException);
     }
 
     private static bool IsFull(CallException failure) =>
