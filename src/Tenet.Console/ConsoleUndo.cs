@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Tenet.Client.Calls;
+using Tenet.Client.Past;
+using Tenet.Client.Past.Reading;
 using Tenet.Protocol.Errors;
-using Tenet.Undo;
-using Tenet.Undo.Reading;
 using Tenet.WebConsole.Undoing;
 
 namespace Tenet.WebConsole;

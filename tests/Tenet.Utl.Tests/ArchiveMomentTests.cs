@@ -1,5 +1,6 @@
 using System.Globalization;
 using Tenet.Archive;
+using Tenet.Client.Past.Moments;
 using Tenet.CommandLine;
 using Tenet.Offline.Archives;
 using Tenet.Undo.Moments;
@@ -24,7 +25,7 @@ public sealed class ArchiveMomentTests
     [InlineData(183600, "2d3h", "2d 3h ago")]
     [InlineData(604800, "1w", "1 week ago")]
     public void A_duration_counts_back_from_now(int seconds, params string[] texts) =>
-        Assert.All(texts, text => Assert.Equal(Now.AddSeconds(-seconds), PastMoment.Parse(text, Now, Zone).Time));
+        Assert.All(texts, text => Assert.Equal(Now.AddSeconds(-seconds), MomentText.Parse(text, Now, Zone).Time));
 
     [Theory]
     [InlineData("2026-12-25T21:24:15", "2026-12-25T21:24:15Z", "2026-12-25t21:24:15z", "2026-12-25 21:24:15Z", "2026-12-25T16:24:15-05:00", "2026-12-26T02:54:15+05:30")]
@@ -64,11 +65,11 @@ public sealed class ArchiveMomentTests
     [InlineData("is in the future", "2026-12-26T12:00:01Z", "9999-12-31 23:59:59")]
     [InlineData("is not a time such as", "soon", "1M", "1y", "ago", "10mago", "2026-02-30", "2026-12-25 21:24:15 +0100 UTC", "0001-01-01T00:00:00+05:00", "Mon Dec 25 21:24:15 UTC 2026")]
     public void What_is_ambiguous_or_impossible_is_refused_with_what_to_type(string advice, params string[] texts) => Assert.All(texts, text =>
-        Assert.Contains(advice, Assert.Throws<FormatException>(() => PastMoment.Parse(text, Now, Zone)).Message, StringComparison.Ordinal));
+        Assert.Contains(advice, Assert.Throws<FormatException>(() => MomentText.Parse(text, Now, Zone)).Message, StringComparison.Ordinal));
 
     [Fact]
     public void Yesterday_is_that_of_the_users_zone() =>
-        Assert.Equal(Now.AddMinutes(65), PastMoment.Parse("yesterday 14:05", Now.AddHours(11.5), Zone).Time);
+        Assert.Equal(Now.AddMinutes(65), MomentText.Parse("yesterday 14:05", Now.AddHours(11.5), Zone).Time);
 
     [Fact]
     public void The_flag_for_times_takes_0_for_now() => Assert.NotNull(ArchiveMoment.ParseTime("0").Ago);
@@ -81,7 +82,7 @@ public sealed class ArchiveMomentTests
     public void A_point_is_read_as_it_is_printed(string word, int entry, bool isTimed)
     {
         PastPoint point = new(0xcdf818194e3a8c32, 4700, (ulong)entry, isTimed ? Now : null);
-        Assert.Equal(point, PastMoment.Parse(word, Now, Zone).Point);
+        Assert.Equal(point, MomentText.Parse(word, Now, Zone).Point);
         Assert.Equal(word, point.ToString());
     }
 
@@ -107,12 +108,12 @@ public sealed class ArchiveMomentTests
         Assert.All(texts, static text =>
         {
             if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset expected) && expected <= Now)
-                Assert.Equal(expected, PastMoment.Parse(text, Now, TimeZoneInfo.Utc).Time);
+                Assert.Equal(expected, MomentText.Parse(text, Now, TimeZoneInfo.Utc).Time);
         });
     }
 
     private static void AssertTimes(string utc, string[] texts) =>
-        Assert.All(texts, text => Assert.Equal(DateTimeOffset.Parse(utc + "Z", CultureInfo.InvariantCulture), PastMoment.Parse(text, Now, Zone).Time));
+        Assert.All(texts, text => Assert.Equal(DateTimeOffset.Parse(utc + "Z", CultureInfo.InvariantCulture), MomentText.Parse(text, Now, Zone).Time));
 
     private static TimeZoneInfo.TransitionTime LastSunday(int month, int hour) => TimeZoneInfo.TransitionTime.CreateFloatingDateRule(new(1, 1, 1, hour, 0, 0), month, 5, DayOfWeek.Sunday);
 }

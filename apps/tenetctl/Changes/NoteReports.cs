@@ -1,7 +1,7 @@
 using Google.Protobuf;
+using Tenet.Client.Past.Plans;
 using Tenet.CommandLine;
 using Tenet.Ctl.Usage;
-using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Changes;
 

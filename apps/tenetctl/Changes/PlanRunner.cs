@@ -1,5 +1,6 @@
 using Tenet.Client;
 using Tenet.Client.Calls;
+using Tenet.Client.Past.Plans;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
@@ -7,7 +8,6 @@ using Tenet.Ctl.Processes;
 using Tenet.Foundation.Text;
 using Tenet.Offline.Output;
 using Tenet.Protocol.Errors;
-using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Changes;
 

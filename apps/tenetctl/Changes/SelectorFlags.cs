@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Times;
@@ -58,8 +59,8 @@ internal sealed class SelectorFlags(FlagSet flags)
             throw new CommandException(ExitCode.Error, $"required flag(s) \"{(SinceAlias ?? _since).Name}\" not set. Give it a revision or a time, or name one change with --only REVISION");
         return new Selection(KeysOf(argument))
         {
-            Since = Since.Read(PastMoment.Parse),
-            Until = Until.Read(PastMoment.Parse),
+            Since = Since.Read(MomentText.Parse),
+            Until = Until.Read(MomentText.Parse),
             Only = _only.Read(RevisionSet.Parse),
             Author = _author.Read(static name => name.Length > 0 ? name : throw new FormatException("--author is empty: name a user, as `history` prints it")),
             IsDeletionsOnly = _deletions.Value,
@@ -120,6 +121,6 @@ internal sealed class SelectorFlags(FlagSet flags)
         if (prefix.Span.CommonPrefixLength(fixedPart.Span) < Math.Min(prefix.Length, fixedPart.Length))
             throw new CommandException(ExitCode.BadArguments, $"no key with the prefix {GoQuote.Bytes(prefix.Span)} can match. A pattern is for the whole key: begin it with the prefix, or with **");
         KeySpan range = _exact.Value ? KeySpan.Single(prefix) : KeySpan.Prefix(fixedPart.Length > prefix.Length ? fixedPart : prefix);
-        return new KeySelector(range) { Pattern = pattern, Namespace = name is null ? null : (name, prefix) };
+        return new KeySelector(range) { Filter = new KeyFilter(pattern, name is null ? null : (name, prefix)).Passes };
     }
 }

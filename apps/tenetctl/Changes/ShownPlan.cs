@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using Tenet.Undo.Moments;
-using Tenet.Undo.Plans;
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Plans;
 
 namespace Tenet.Ctl.Changes;
 

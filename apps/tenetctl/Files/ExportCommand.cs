@@ -1,4 +1,6 @@
 using Tenet.Client;
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
@@ -7,8 +9,6 @@ using Tenet.Ctl.Processes;
 using Tenet.Ctl.Times;
 using Tenet.Offline.Output;
 using Tenet.Undo.KeyFiles;
-using Tenet.Undo.Moments;
-using Tenet.Undo.Selecting;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Files;

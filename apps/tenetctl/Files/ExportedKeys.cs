@@ -1,7 +1,7 @@
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.Protocol.Mvccpb;
-using Tenet.Undo.Moments;
-using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Files;
 

@@ -1,12 +1,12 @@
 using Tenet.Client.Calls;
+using Tenet.Client.Past;
+using Tenet.Client.Past.Plans;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
-using Tenet.Undo;
 using Tenet.Undo.KeyFiles;
-using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Files;
 

@@ -2,15 +2,15 @@ using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Plans;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
 using Tenet.Foundation.Text;
 using Tenet.Offline.Output;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Undo.Changes;
 using Tenet.Undo.KeyFiles;
-using Tenet.Undo.Plans;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Files;

@@ -3,14 +3,14 @@ using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Past;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Times;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Undo;
-using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Keys;
 

@@ -1,12 +1,12 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Undo.Moments;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Keys;
 

@@ -1,9 +1,9 @@
 using Google.Protobuf;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 using SortOrder = Tenet.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Tenet.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 

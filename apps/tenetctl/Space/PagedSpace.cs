@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Past;
+using Tenet.Client.Past.Reading;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
@@ -12,8 +14,6 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.Wire;
-using Tenet.Undo;
-using Tenet.Undo.Reading;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Space;

@@ -1,12 +1,13 @@
 using Tenet.Client.Calls;
+using Tenet.Client.Past;
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Usage;
 using Tenet.Offline.Output;
-using Tenet.Undo;
 using Tenet.Undo.Moments;
-using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Times;
 
@@ -33,7 +34,7 @@ internal static class PastCalls
     public static PastMoment? MomentOf(Flag<string> time, Flag<long> revision)
     {
         RequireOne(time, revision);
-        return time.Read(PastMoment.Parse);
+        return time.Read(MomentText.Parse);
     }
 
     /// <exception cref="CommandException">Both flags are given.</exception>

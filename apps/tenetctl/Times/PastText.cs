@@ -1,8 +1,8 @@
 using System.Globalization;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Reading;
 using Tenet.CommandLine;
 using Tenet.Ctl.Usage;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Reading;
 using AuthorKind = Tenet.Protocol.Tenetpb.Author.Types.Kind;
 
 namespace Tenet.Ctl.Times;

@@ -1,9 +1,9 @@
 using Tenet.Client.Calls;
+using Tenet.Client.Past.Plans;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Undoing;
 

@@ -1,9 +1,10 @@
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Reading;
 using Tenet.CommandLine;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
 using Tenet.Foundation.Text;
-using Tenet.Undo.Changes;
 using Tenet.Undo.Reading;
 using AuthorKind = Tenet.Protocol.Tenetpb.Author.Types.Kind;
 

@@ -1,4 +1,7 @@
 using Google.Protobuf;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
@@ -6,9 +9,6 @@ using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Undoing;
 

@@ -1,11 +1,11 @@
 using Google.Protobuf;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Plans;
+using Tenet.Client.Past.Reading;
 using Tenet.CommandLine;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
 using Tenet.Foundation.Text;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Plans;
-using Tenet.Undo.Reading;
 
 namespace Tenet.Ctl.Undoing;
 

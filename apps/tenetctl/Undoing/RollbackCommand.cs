@@ -1,11 +1,11 @@
+using Tenet.Client.Past.Plans;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Times;
-using Tenet.Undo.Plans;
-using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Undoing;
 

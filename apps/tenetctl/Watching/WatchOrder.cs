@@ -1,8 +1,8 @@
+using Tenet.Client.Past.Moments;
 using Tenet.CommandLine;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Times;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Undo.Moments;
 
 namespace Tenet.Ctl.Watching;
 

@@ -1,12 +1,12 @@
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Times;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Watching;
 

@@ -2,11 +2,11 @@ using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Tenet.Archive;
+using Tenet.Client.Past.Moments;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Archives;
 using Tenet.Offline.Commands;
-using Tenet.Undo.Moments;
 
 namespace Tenet.Utl.Backups;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Google.Protobuf;
 using Tenet.Archive;
+using Tenet.Client.Past.Changes;
 using Tenet.CommandLine;
 using Tenet.Offline.Archives;
 using Tenet.Protocol.Mvccpb;
-using Tenet.Undo.Changes;
 
 namespace Tenet.Utl.Backups;
 

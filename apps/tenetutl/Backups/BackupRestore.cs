@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Client.Past.Moments;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Text;
@@ -6,7 +7,6 @@ using Tenet.Offline.Archives;
 using Tenet.Offline.Commands;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
-using Tenet.Undo.Moments;
 
 namespace Tenet.Utl.Backups;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Plans;
+using Tenet.Client.Past.Reading;
 using Tenet.Protocol.Mvccpb;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Plans;
-using Tenet.Undo.Reading;
 
 namespace Tenet.WebConsole.Undoing;
 

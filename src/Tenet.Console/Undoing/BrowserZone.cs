@@ -1,3 +1,4 @@
+using Tenet.Client.Past.Moments;
 using Tenet.Undo.Moments;
 
 namespace Tenet.WebConsole.Undoing;
@@ -15,11 +16,11 @@ internal sealed record BrowserZone(string Name, int Minutes, int SteadyHours)
     {
         TimeSpan offset = Math.Abs(Minutes) <= MinutesMax ? TimeSpan.FromMinutes(Minutes) : throw new FormatException("the browser's time zone is not valid");
         if (FindRules() is { } rules && rules.GetUtcOffset(now) == offset)
-            return PastMoment.Parse(text, now, rules);
-        PastMoment moment = PastMoment.Parse(text, now, TimeZoneInfo.CreateCustomTimeZone("of the browser", offset, null, null));
+            return MomentText.Parse(text, now, rules);
+        PastMoment moment = MomentText.Parse(text, now, TimeZoneInfo.CreateCustomTimeZone("of the browser", offset, null, null));
         try
         {
-            return moment.Time < now.AddHours(-SteadyHours) ? PastMoment.Parse(text, now, local: null) : moment;
+            return moment.Time < now.AddHours(-SteadyHours) ? MomentText.Parse(text, now, local: null) : moment;
         }
         catch (FormatException zoneless)
         {

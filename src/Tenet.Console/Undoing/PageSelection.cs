@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Selecting;
 using Tenet.Undo.Moments;
 using Tenet.Undo.Selecting;
 
@@ -28,7 +30,7 @@ internal static class PageSelection
             return null;
         return request.Part("zone") is { } zone
             ? new BrowserZone(zone.Text("name"), zone.Number<short>("minutes"), zone.Number<ushort>("steadyHours")).Parse(text, DateTimeOffset.UtcNow)
-            : PastMoment.Parse(text, DateTimeOffset.UtcNow, local: null);
+            : MomentText.Parse(text, DateTimeOffset.UtcNow, local: null);
     }
 
     public static KeySelector Keys(this PageRequest request)
@@ -38,7 +40,7 @@ internal static class PageSelection
         (KeySpan matching, KeySpan belowRoot) = (KeySpan.Prefix(pattern?.Prefix ?? ByteString.Empty), KeySpan.Prefix(space?.Root ?? ByteString.Empty));
         KeySpan[] ranges = [.. request.List("ranges").Select(range => RangeOf(range).Within(matching)?.Within(belowRoot)).OfType<KeySpan>()];
         return ranges.Length > 0
-            ? new KeySelector(ranges) { Pattern = pattern, Namespace = space }
+            ? new KeySelector(ranges) { Filter = new KeyFilter(pattern, space).Passes }
             : throw new FormatException("no key that you may read can meet all conditions. A pattern is for the whole key: begin it with the prefix, or with **");
     }
 

@@ -1,10 +1,11 @@
 using System.Text.Json;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Plans;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.Protocol.Mvccpb;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Moments;
-using Tenet.Undo.Plans;
 using Tenet.Undo.Reading;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.WebConsole.Undoing;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Tenet.Archive;
+using Tenet.Client.Past.Moments;
 using Tenet.CommandLine;
 using Tenet.Foundation.Text;
 using Tenet.Undo.Moments;
@@ -15,7 +16,7 @@ internal static class ArchiveMoment
     {
         try
         {
-            return text is "" or "latest" ? null : PastMoment.Parse(text);
+            return text is "" or "latest" ? null : MomentText.Parse(text);
         }
         catch (FormatException wrong)
         {

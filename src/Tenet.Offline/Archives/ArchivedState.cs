@@ -1,5 +1,5 @@
 using Tenet.Archive;
-using Tenet.Undo.Moments;
+using Tenet.Client.Past.Moments;
 
 namespace Tenet.Offline.Archives;
 

@@ -1,8 +1,10 @@
 using Google.Protobuf;
 using Tenet.Client.Calls;
+using Tenet.Client.Past;
+using Tenet.Client.Past.Changes;
+using Tenet.Client.Past.Reading;
+using Tenet.Client.Past.Selecting;
 using Tenet.Protocol.Mvccpb;
-using Tenet.Undo.Changes;
-using Tenet.Undo.Selecting;
 
 namespace Tenet.Undo.Reading;
 

@@ -69,7 +69,7 @@ internal sealed class SpaceSubject : IAsyncDisposable
     public Task<PutResponse> PutAsync(string key, int bytes) => PutAsync(key, new byte[bytes]);
 
     public Task<PutResponse> PutAsync(string key, byte[] value) =>
-        _client.Invoker.UnaryAsync(KvMethods.Put, new() { Key = Bytes.Of(key), Value = ByteString.CopyFrom(value) }, CallOptions.None, default);
+        _client.Invoker.UnaryAsync(KvMethods.Put, new() { Key = Ctl.Keys.Bytes.Of(key), Value = ByteString.CopyFrom(value) }, CallOptions.None, default);
 
     /// <summary>Puts keys until the alarm refuses one.</summary>
     public Task FloodAsync(Func<int, string> keyOf) => Assert.ThrowsAsync<NoSpaceException>(async () =>

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Tenet.Client;
+using Tenet.Client.Past.Plans;
 using Tenet.Ctl.Changes;
 using Tenet.Protocol.Authpb;
-using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Tests.Undoing;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Tenet.Client.Past.Moments;
 using Tenet.Protocol.Authpb;
-using Tenet.Undo.Moments;
 using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Tests.Undoing;

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Tenet.Client.Past.Moments;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Transactions;
 using Tenet.Ctl.Usage;
@@ -27,7 +29,7 @@ internal sealed class ArgumentTarget : ParserTarget
     protected override IEnumerable<Row> MakeRows() =>
     [
         Text("tool's flags", ["key -sw json --count=-0x1_0 --size 7 --wait=1h2.5m --life=30d --list=a,\"b,\"\"c\" -- -x"], static line => ReadFlags(line)).Or<UsageException>(),
-        Text("moment", ["17", "1h30m", "2d", "2026-03-29 02:30", "2026-01-01T10:15:00.5+02:00", "@1767225600", Point], static text => PastMoment.Parse(text, SampleAuthority.Now, Zone))
+        Text("moment", ["17", "1h30m", "2d", "2026-03-29 02:30", "2026-01-01T10:15:00.5+02:00", "@1767225600", Point], static text => MomentText.Parse(text, SampleAuthority.Now, Zone))
             .Or<FormatException>(),
         Text("point", [Point, "c1-r5-untimed"], static text => ReadsBack(text, PastPoint.Parse)).Or<FormatException>(),
         Text("revisions", ["3,5-9,7-12"], static text => ReadsBack(text, RevisionSet.Parse)).Or<FormatException>(),

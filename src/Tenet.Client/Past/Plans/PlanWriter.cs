@@ -1,0 +1,387 @@
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.Client.Past.Changes;
+using Tenet.Foundation.Text;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Pair = Tenet.Protocol.Mvccpb.KeyValue;
+
+namespace Tenet.Client.Past.Plans;
+
+/// <summary>
+/// Writes a plan in transactions. Each requires that its keys have the mod revisions of the preview, so it overwrites nothing newer, and
+/// it takes effect once however often it is sent.
+/// </summary>
+/// <param name="calls">The cluster.</param>
+/// <param name="options">The time limit of each call.</param>
+/// <param name="preview">The cluster and the revision that the preview saw.</param>
+/// <param name="writes">The changes in the order of writing. They are read again if a prefix is full.</param>
+/// <param name="interruption">Stops the run between two calls. A call that is under way is awaited, so that its outcome is known.</param>
+internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, ResponseHeader preview, IEnumerable<Change> writes, CancellationToken interruption)
+{
+    private const int AttemptsMax = 4;
+    private const int OverheadBytes = 64;
+
+    private readonly PlanOutcome _outcome = new();
+    private readonly HashSet<long> _endedLeases = [];
+
+    /// <summary>The changes that a full prefix has refused in the plan's own order.</summary>
+    private readonly List<Change> _postponed = [];
+
+    // Within etcd's default limits. They are lowered when a member refuses a transaction.
+    private int _operationsMax = 128;
+    private long _bytesMax = 1 << 20;
+
+    /// <summary>The newest revision that is known to be older than the next write.</summary>
+    private long _revision = preview.Revision;
+
+    /// <summary>The changes that may have been written without an answer.</summary>
+    private Change[] _inDoubt = [];
+
+    private bool _freesSpaceFirst;
+
+    public PlanWriter(ICallInvoker calls, CallOptions options, ChangePlan plan, CancellationToken interruption)
+        : this(calls, options, new() { ClusterId = plan.ClusterId, Revision = plan.Revision }, ChangePlan.Kinds.SelectMany(plan.Read), interruption)
+    {
+    }
+
+    public int ReadsAtOnce { get; init; } = 16;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>True to end the run at a key that has changed after the preview, instead of going on without it.</summary>
+    public bool StopsAtConflict { get; init; }
+
+    /// <summary>Gets each key that is now as planned, with the revision of its write. That is 0 if it is not known, and null if somebody else has written the key.</summary>
+    public Action<Change, long?> Settled { get; init; } = static (_, _) => { };
+
+    /// <summary>Writes as much as it can. A failure or an interruption is in the outcome.</summary>
+    public async Task<PlanOutcome> RunAsync(Action<long> progress)
+    {
+        try
+        {
+            int taken = await WriteAllAsync(writes, progress);
+            if (_postponed.Count > 0)
+                await FreeSpaceFirstAsync(writes.Skip(taken), progress);
+        }
+        catch (Exception exception) when (exception is CallException or OperationCanceledException or IOException)
+        {
+            _outcome.Stop = exception;
+            Array.ForEach(_inDoubt, CountUnknown);
+        }
+
+        return _outcome;
+    }
+
+    /// <summary>True if other keys of the batch may still be written. To put a key with a lease, a user must be allowed to write all keys of that lease.</summary>
+    private static bool MayConcernSome(CallException refusal, Change[] batch) =>
+        refusal is TooLargeException
+        || refusal.Message == EtcdErrors.LeaseNotFound.Message
+        || (refusal.Code == StatusCode.PermissionDenied && batch.Any(static change => change.After is { Lease: not 0 }));
+
+    private static long GuardOf(Pair? key) => key?.ModRevision ?? 0;
+
+    private static long SizeOf(Change change) => OverheadBytes + (2L * change.Key.Length) + (change.After?.Value.Length ?? 0);
+
+    private static TxnRequest Guarded(Change[] batch)
+    {
+        TxnRequest request = new();
+        foreach (Change change in batch)
+        {
+            request.Compare.Add(new Compare { Key = change.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = GuardOf(change.Before) });
+            request.Success.Add(change.After is { } after
+                ? new RequestOp { RequestPut = new() { Key = after.Key, Value = after.Value, Lease = after.Lease } }
+                : new RequestOp { RequestDeleteRange = new() { Key = change.Key } });
+        }
+
+        return request;
+    }
+
+    /// <summary>Groups the changes that are tied. No transaction has only a part of a step.</summary>
+    private static IEnumerable<Change[]> Steps(IEnumerable<Change> changes)
+    {
+        List<Change> step = [];
+        foreach (Change change in changes)
+        {
+            if (!change.IsTied && step.Count > 0)
+            {
+                yield return [.. step];
+                step.Clear();
+            }
+
+            step.Add(change);
+        }
+
+        if (step.Count > 0)
+            yield return [.. step];
+    }
+
+    /// <summary>A step whose keys are in different states is a conflict as a whole.</summary>
+    private static IEnumerable<KeyState> BySteps(Change[] batch, List<KeyState> states)
+    {
+        int at = 0;
+        foreach (int length in Steps(batch).Select(static step => step.Length))
+        {
+            KeyState common = states.GetRange(at, length).Distinct().Count() == 1 ? states[at] : KeyState.Other;
+            for (int i = 0; i < length; i++)
+                yield return common;
+            at += length;
+        }
+    }
+
+    private IEnumerable<Change[]> Batches(IEnumerable<Change> changes)
+    {
+        List<Change> batch = [];
+        long bytes = 0;
+        foreach (Change[] step in Steps(changes))
+        {
+            bool isFull = batch.Count + step.Length > _operationsMax || bytes + step.Sum(SizeOf) > _bytesMax;
+            if (isFull && batch.Count > 0)
+            {
+                yield return [.. batch];
+                batch.Clear();
+                bytes = 0;
+            }
+
+            batch.AddRange(step);
+            bytes += step.Sum(SizeOf);
+        }
+
+        if (batch.Count > 0)
+            yield return [.. batch];
+    }
+
+    /// <summary>Writes until a change is postponed, and returns how many changes it has taken.</summary>
+    private async Task<int> WriteAllAsync(IEnumerable<Change> changes, Action<long> progress)
+    {
+        int taken = 0;
+        foreach (Change[] batch in Batches(changes))
+        {
+            if (_outcome.Reached == 0)
+                await ReadAsync(batch[0]);
+            await WriteAsync(batch);
+            progress(_outcome.Reached);
+            taken += batch.Length;
+            if (_postponed.Count > 0)
+                break;
+        }
+
+        return taken;
+    }
+
+    /// <summary>
+    /// In this order, a prefix never grows beyond its final state. It is not the usual one, because a run that stops half way may have deleted
+    /// keys whose replacements are still missing.
+    /// </summary>
+    private async Task FreeSpaceFirstAsync(IEnumerable<Change> unread, Action<long> progress)
+    {
+        IEnumerable<Change[]> rest = Steps(_postponed.ToArray().Concat(unread));
+        _postponed.Clear();
+        _freesSpaceFirst = true;
+        await WriteAllAsync(Those(frees: true).Concat(Those(frees: false)), progress);
+
+        IEnumerable<Change> Those(bool frees) => rest.Where(step => step.All(static change => change.FreesSpace) == frees).SelectMany(static step => step);
+    }
+
+    private async Task WriteAsync(Change[] batch)
+    {
+        batch = WithoutEndedLeases(batch);
+        try
+        {
+            while (batch.Length > 0 && !await TrySendAsync(batch))
+            {
+                batch = await SortOutAsync(batch);
+                if (StopsAtConflict && _outcome.Conflicts.Count > 0)
+                    throw new IOException("somebody has changed keys after the preview");
+            }
+        }
+        catch (CallException refusal) when (MayConcernSome(refusal, batch))
+        {
+            if (_inDoubt.Length > 0)
+                throw;
+            await SplitAsync(batch, refusal);
+        }
+        catch (CallException refusal) when (FailureKinds.IsFullPrefix(refusal) && _inDoubt.Length == 0)
+        {
+            if (_freesSpaceFirst)
+                throw;
+            _postponed.AddRange(batch);
+        }
+        catch (NoSpaceException)
+        {
+            // The write that exceeds the quota can be applied and refused at once.
+            _inDoubt = batch;
+            await SortOutAsync(batch);
+            throw;
+        }
+    }
+
+    /// <summary>Sends a transaction until an answer comes. Returns false if a key was not as in the preview.</summary>
+    private async Task<bool> TrySendAsync(Change[] batch)
+    {
+        TxnRequest request = Guarded(batch);
+        for (int attempt = 1; ; attempt++)
+        {
+            interruption.ThrowIfCancellationRequested();
+            try
+            {
+                TxnResponse response = await calls.UnaryAsync(KvMethods.Txn, request, options, CancellationToken.None);
+                if (response.Succeeded)
+                    CountWritten(batch, response.Header);
+                CheckCluster(response.Header);
+                return response.Succeeded;
+            }
+            catch (CallException failure) when (FailureKinds.IsTemporary(failure))
+            {
+                if (failure is not UnavailableException)
+                    _inDoubt = batch;
+                if (attempt == AttemptsMax)
+                    throw;
+                await Task.Delay(TimeSpan.FromMilliseconds(100.0 * attempt * attempt), Time, interruption);
+            }
+        }
+    }
+
+    /// <summary>Reads the keys of a transaction that did not succeed, counts those that have changed, and returns the others.</summary>
+    private async Task<Change[]> SortOutAsync(Change[] batch)
+    {
+        List<KeyState> states = [];
+        foreach (Change[] some in batch.Chunk(ReadsAtOnce))
+            states.AddRange(await Task.WhenAll(some.Select(ReadAsync)));
+        bool mayBeWritten = _inDoubt.Length > 0 && !ShowsNoWrite(batch, states);
+        _inDoubt = [];
+        List<Change> rest = [];
+        foreach ((Change change, KeyState state) in batch.Zip(BySteps(batch, states)))
+        {
+            switch (state, mayBeWritten)
+            {
+                case (KeyState.AsPlanned, true):
+                    _outcome.HasLostAnswers = true;
+                    CountDone(change, revision: 0);
+                    break;
+                case (_, true):
+                    CountUnknown(change);
+                    break;
+                case (KeyState.AsPlanned, _):
+                    _outcome.AlreadyDone++;
+                    Settled(change, null);
+                    break;
+                case (KeyState.Other, _):
+                    _outcome.Conflicts.Add(change.Key);
+                    break;
+                default:
+                    rest.Add(change);
+                    break;
+            }
+        }
+
+        return [.. rest];
+    }
+
+    /// <summary>
+    /// A transaction writes all of its keys or none, so a key with its old mod revision proves that it wrote none. A key that is still
+    /// absent may have been created and deleted, so it counts only if no key looks written.
+    /// </summary>
+    private static bool ShowsNoWrite(Change[] batch, List<KeyState> states)
+    {
+        if (batch.Zip(states).Any(static pair => pair is { First.Before: not null, Second: KeyState.AsPreviewed }))
+            return true;
+        return states.Contains(KeyState.AsPreviewed) && !states.Contains(KeyState.AsPlanned);
+    }
+
+    private async Task<KeyState> ReadAsync(Change change)
+    {
+        RangeResponse response = await calls.UnaryAsync(KvMethods.Range, new() { Key = change.Key }, options, CancellationToken.None);
+        CheckCluster(response.Header);
+        if (_outcome.Reached == 0 && _inDoubt.Length == 0)
+            _revision = response.Header.Revision;
+        Pair? live = response.Kvs.FirstOrDefault();
+        if (GuardOf(live) == GuardOf(change.Before))
+            return KeyState.AsPreviewed;
+        return Change.AreEqual(live, change.After) ? KeyState.AsPlanned : KeyState.Other;
+    }
+
+    /// <summary>Writes the halves of a transaction that was refused, until the key that causes it is alone.</summary>
+    private async Task SplitAsync(Change[] batch, CallException refusal)
+    {
+        Change[][] steps = [.. Steps(batch)];
+        if (steps is [Change[] only])
+        {
+            Skip(only, refusal);
+            return;
+        }
+
+        int half = (batch.Length + 1) / 2;
+        if (refusal.Message == EtcdErrors.TooManyOps.Message)
+            _operationsMax = Math.Min(_operationsMax, half);
+        else if (refusal is TooLargeException)
+            _bytesMax = Math.Min(_bytesMax, batch.Sum(SizeOf) / 2);
+        foreach (Change[][] part in steps.Chunk((steps.Length + 1) / 2))
+            await WriteAsync([.. part.SelectMany(static step => step)]);
+    }
+
+    private void Skip(Change[] step, CallException refusal)
+    {
+        KeyNote note = refusal switch
+        {
+            TooLargeException => _outcome.TooLarge,
+            { Code: StatusCode.PermissionDenied } => _outcome.Denied,
+            _ => _outcome.LeaseEnded,
+        };
+        Array.ForEach(step, change => note.Add(change.Key));
+        if (note == _outcome.LeaseEnded && Array.FindAll(step, static change => change.After is { Lease: not 0 }) is [Change leased])
+            _endedLeases.Add(leased.After!.Lease);
+    }
+
+    private Change[] WithoutEndedLeases(Change[] batch)
+    {
+        ILookup<bool, Change[]> byEnd = Steps(batch).ToLookup(step => step.Any(change => _endedLeases.Contains(change.After?.Lease ?? 0)));
+        foreach (Change change in byEnd[true].SelectMany(static step => step))
+            _outcome.LeaseEnded.Add(change.Key);
+        return [.. byEnd[false].SelectMany(static step => step)];
+    }
+
+    private void CountWritten(Change[] batch, ResponseHeader header)
+    {
+        _inDoubt = [];
+        _revision = header.Revision - 1;
+        _outcome.Revisions.Add(header.Revision, header.Revision);
+        Array.ForEach(batch, change => CountDone(change, header.Revision));
+    }
+
+    private void CountDone(Change change, long revision)
+    {
+        KeepRevision();
+        _outcome.CountDone(change);
+        Settled(change, revision);
+    }
+
+    private void CountUnknown(Change change)
+    {
+        KeepRevision();
+        _outcome.HasLostAnswers = true;
+        _outcome.Unknown.Add(change.Key);
+    }
+
+    private void KeepRevision()
+    {
+        if (_outcome.RevisionBefore == 0)
+            _outcome.RevisionBefore = _revision;
+    }
+
+    /// <summary>Mod revisions mean nothing in another cluster, or in one that was restored from a backup.</summary>
+    private void CheckCluster(ResponseHeader header)
+    {
+        if (header.ClusterId != preview.ClusterId)
+            throw new IOException($"an endpoint belongs to cluster {HexId.Text(header.ClusterId)}, but the preview was of cluster {HexId.Text(preview.ClusterId)}");
+        if (header.Revision < preview.Revision)
+            throw new IOException($"the cluster went back from revision {preview.Revision} to {header.Revision} after the preview");
+    }
+
+    private enum KeyState
+    {
+        AsPreviewed,
+        AsPlanned,
+        Other,
+    }
+}

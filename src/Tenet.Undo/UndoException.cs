@@ -1,8 +1,0 @@
-namespace Tenet.Undo;
-
-/// <summary>The past cannot be read as it was asked for. The message says why, and what to do. It may quote what a user or a member has said.</summary>
-internal sealed class UndoException(string message, Exception? inner = null) : Exception(message, inner)
-{
-    /// <summary>True if the request contradicts itself, so that no cluster could answer it.</summary>
-    public bool IsBadRequest { get; init; }
-}
