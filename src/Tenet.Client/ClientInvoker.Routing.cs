@@ -22,6 +22,9 @@ public sealed partial class ClientInvoker
         where TRequest : class
         where TResponse : class
     {
+        // The channel would refuse it too, but only after a login and a connection.
+        if (Pool.InUse is [var only])
+            only.Channel.RequireSecrecy(method.Path, options, Credentials.HasLogin);
         if (RequiresLeader(request, options) != options.RequiresLeader)
             options = options with { RequiresLeader = !options.RequiresLeader };
         Repetition? repetition = null;

@@ -26,8 +26,11 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     private readonly ILogger _log;
     private readonly EndpointProbes _probes;
     private readonly ClientInvoker? _parent;
-    private readonly ConcurrentDictionary<string, ClientInvoker> _single = new();
+    private readonly ConcurrentDictionary<(string Endpoint, bool KeepsLoginsSecret), ClientInvoker> _single = new();
     private volatile bool _disposed;
+
+    /// <summary>The endpoints as the program has named them, without those from the member list.</summary>
+    private volatile IReadOnlyList<string> _named = [];
 
     /// <summary>Creates an invoker. It connects when the first call is made.</summary>
     /// <param name="options">The endpoints of the cluster and the settings for connections.</param>
@@ -39,6 +42,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         options.Check();
         _log = log ?? NullLogger.Instance;
         _channels = options.ToChannelOptions(_log);
+        _named = [.. options.Endpoints];
         Credentials = new Credentials(options.User, options.Password, options.Token, options.LimitsFirstLogin, Time);
         Service = new ServiceCheck(Credentials, options);
         _probes = new EndpointProbes(Service, Time);
@@ -75,18 +79,26 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
 
     internal bool IsDisposed => _disposed || _parent is { _disposed: true };
 
+    /// <summary>True if the user has named only endpoints with TLS. No password or token then goes to a URL without it.</summary>
+    internal bool KeepsLoginsSecret => _parent?.KeepsLoginsSecret ?? (_channels.KeepsLoginsSecret || (_named.Count > 0 ? _named.All(UsesTls) : _channels.Tls is not null));
+
     /// <summary>
     /// Returns an invoker for a single endpoint with the same user: one of this invoker's endpoints, or another member's client URL. It is
     /// closed together with this invoker; disposing it does nothing.
     /// </summary>
+    /// <remarks>If all of this invoker's endpoints have TLS and this one has none, calls with a password or token fail without being sent.</remarks>
     /// <exception cref="FormatException">The endpoint is malformed.</exception>
-    public ClientInvoker At(string endpoint) => _parent?.At(endpoint).Below(Keys) ?? _single.GetOrAdd(endpoint, static (endpoint, parent) =>
+    public ClientInvoker At(string endpoint) => _parent?.At(endpoint).Below(Keys) ?? _single.GetOrAdd((endpoint, KeepsLoginsSecret), static (key, parent) =>
     {
         // An ordered pool must not take a member's answer about itself for a sign that it has a quorum.
-        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => !parent.Pool.IsOrdered && known.Channel.Endpoint == endpoint)
-            ?? new RoutedEndpoint(new Channel(endpoint, parent._channels), parent._log);
+        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => !parent.Pool.IsOrdered && known.Channel.Endpoint == key.Endpoint)
+            ?? new RoutedEndpoint(new Channel(key.Endpoint, parent._channels with { KeepsLoginsSecret = key.KeepsLoginsSecret }), parent._log);
         return new ClientInvoker(parent, new EndpointPool([place], parent._probes, parent._channels, parent._log), parent.Keys);
     }, this);
+
+    /// <summary>True if <see cref="At"/> this URL refuses a call with these options. A caller can then choose another URL of the member.</summary>
+    internal bool ExposesLogin(string url, CallOptions? options = null) =>
+        (Credentials.HasLogin || Channel.HasToken(options ?? CallOptions.None)) && KeepsLoginsSecret && !UsesTls(url);
 
     /// <summary>Returns an invoker with the same connections whose keys have this prefix.</summary>
     internal ClientInvoker Below(PrefixedMessages keys) => keys.Prefix == Keys.Prefix ? this : new ClientInvoker(_parent ?? this, Pool, keys);
@@ -106,6 +118,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         if (_parent is not null && _parent.Pool != Pool)
             throw new InvalidOperationException("an invoker for one endpoint cannot be given others");
         Pool.Replace(endpoints);
+        (_parent ?? this)._named = [.. endpoints];
     }
 
     /// <inheritdoc/>
@@ -174,6 +187,8 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         where TRequest : class
         where TResponse : class
         => new(this, method, options, cancellation);
+
+    private bool UsesTls(string endpoint) => EndpointAddress.UsesTls(endpoint, _channels.Tls is not null);
 
     /// <summary>Completes when there are endpoints, and gets the user's token.</summary>
     private ValueTask<string?> TokenAsync(string path, CallOptions options, CancellationToken cancellation)

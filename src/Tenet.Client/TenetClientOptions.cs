@@ -145,6 +145,9 @@ public sealed class TenetClientOptions
     /// <summary>True to call the first endpoint that has shown a quorum, and not all in turn.</summary>
     internal bool OrdersEndpoints { get; set; }
 
+    /// <summary>True if <see cref="Endpoints"/> come from a member list, while the user has named only endpoints with TLS.</summary>
+    internal bool KeepsLoginsSecret { get; set; }
+
     /// <summary>The files that <see cref="Tls"/> was made from, so that new connections read them again; null if there are none.</summary>
     internal ClientTls? TlsSource { get; set; }
 
@@ -176,6 +179,7 @@ public sealed class TenetClientOptions
             KeepAliveWithoutCalls = KeepAliveWithoutCalls,
             Tls = files?.Options ?? Tls,
             TlsFiles = files,
+            KeepsLoginsSecret = KeepsLoginsSecret,
             Outgoing = Outgoing,
             SendBytesMax = SendBytesMax,
             ReceiveBytesMax = ReceiveBytesMax,

@@ -94,8 +94,8 @@ internal sealed class TakeoverSurvey(Session session, Session atWriter, ArchiveS
 
     private async Task<ArchiveAnswer> AskAsync(Member member, string url, BackupCheck? check, CancellationToken cancellation)
     {
-        MemberReply<BackupStatusResponse> reply = await MemberCall.TryIfSafeAsync(
-            session, url, () => atWriter.Calls.At(url).UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, atWriter.Bounded, cancellation));
+        MemberReply<BackupStatusResponse> reply = await MemberCall.TryAsync(
+            session, () => atWriter.Calls.At(url).UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, atWriter.Bounded, cancellation));
         if (reply.Answer is not { } status)
             return ArchiveAnswer.Of(url, reply);
         bool isMember = status.Header?.MemberId == member.ID && status.Header.ClusterId == search.List!.Header?.ClusterId;

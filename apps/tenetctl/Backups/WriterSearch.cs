@@ -99,7 +99,7 @@ internal sealed class WriterSearch : IAsyncDisposable
 
     private async Task<ArchiveAnswer> AskAsync(string endpoint)
     {
-        MemberReply<BackupStatusResponse> reply = await MemberCall.TryIfSafeAsync(_session, endpoint, () =>
+        MemberReply<BackupStatusResponse> reply = await MemberCall.TryAsync(_session, () =>
         {
             Session one = _sessions[endpoint] = _session.At(endpoint, _calls);
             return one.Calls.UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest(), Remaining, _ended.Token);

@@ -4,7 +4,7 @@ using Google.Protobuf.Reflection;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
-using Tenet.Ctl.Members;
+using Tenet.Ctl.Connection;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -22,9 +22,6 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
 
     public CallOptions Options => options;
 
-    /// <summary>True if the calls carry a login that must not go to a member without TLS.</summary>
-    public bool NeedsTls { get; init; }
-
     /// <summary>The largest request that the connections send.</summary>
     public int SendBytesMax => calls.SendBytesMax;
 
@@ -39,9 +36,9 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
             ?? throw new CallException(StatusCode.NotFound, "There is no such member.");
         if (member.ClientURLs.Count == 0)
             throw new CallException(StatusCode.Unavailable, "the member has no client URL yet");
-        string[] urls = [.. member.ClientURLs.Where(url => !NeedsTls || MemberCall.UsesTls(url))];
+        string[] urls = [.. member.ClientURLs.Where(url => !calls.ExposesLogin(url, options))];
         if (urls.Length == 0)
-            throw new CallException(StatusCode.FailedPrecondition, MemberCall.NoTls(member.ClientURLs[0]));
+            throw new CallException(StatusCode.FailedPrecondition, CallErrors.NoTls(member.ClientURLs[0]));
         foreach (string url in urls.SkipLast(1))
         {
             ClusterCalls candidate = new(calls.At(url), options);

@@ -18,18 +18,12 @@ internal sealed record ConsoleCluster(ClientInvoker Own, ClientInvoker Anonymous
     /// <summary>The command's user, from its flags or its certificate. Empty if only the cluster knows it, and null if the command has none.</summary>
     public string? User { get; init; }
 
-    /// <summary>True if the command has a password or a token.</summary>
-    public bool HasLogin { get; init; }
-
-    /// <summary>True if all endpoints have TLS.</summary>
-    public bool UsesTls { get; init; }
-
     /// <param name="token">The token of a user who has signed in on the page; empty for none.</param>
     public ClusterCalls As(string token)
     {
         CallOptions options = new() { Timeout = Timeout };
         if (token.Length > 0)
-            return new ClusterCalls(Anonymous, options with { Metadata = [new("token", token), new(GatewayHeader, "*/*")] }) { NeedsTls = UsesTls };
-        return new ClusterCalls(Own, options) { NeedsTls = UsesTls && HasLogin };
+            return new ClusterCalls(Anonymous, options with { Metadata = [new("token", token), new(GatewayHeader, "*/*")] });
+        return new ClusterCalls(Own, options);
     }
 }

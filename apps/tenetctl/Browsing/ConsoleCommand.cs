@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using Tenet.Client;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Members;
 using Tenet.Ctl.Processes;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.WebConsole;
@@ -39,8 +38,6 @@ internal static class ConsoleCommand
             {
                 Name = name.Value,
                 User = session.UserName ?? CommonName(tls.Cert),
-                HasLogin = session.UserName is not null,
-                UsesTls = session.Addresses.All(MemberCall.UsesTls),
             };
             string url = $"http://127.0.0.1:{(port.Value == 0 ? FreePort() : port.Value)}/";
             using MemberCalls calls = new(session.Outgoing, _ => tls.Load());

@@ -17,9 +17,13 @@ internal static class CallErrors
     public static string Text(CallException exception) => exception switch
     {
         _ when exception.Message.StartsWith(KnownPrefix, StringComparison.Ordinal) => TerminalText.Safe(exception.Message),
+        PlainLoginException plain => NoTls(plain.Url),
         { Code: StatusCode.DeadlineExceeded } => DeadlineExceeded,
         _ => Full(exception),
     };
+
+    /// <summary>Why a member was not called, and what to do.</summary>
+    public static string NoTls(string url) => TerminalText.Safe(PlainLoginException.Text(url, "--endpoints"));
 
     /// <summary>Gets the text with the status code.</summary>
     public static string Full(CallException exception) => $"rpc error: code = {Name(exception.Code)} desc = {TerminalText.Safe(exception.Message)}";

@@ -93,7 +93,7 @@ internal sealed class Session : IAsyncDisposable
         return new(flags, invocation, Options(flags, isForOneMember ? endpoints : [.. endpoints, .. flags.OtherEndpoints], tls, user)) { Endpoints = endpoints };
     }
 
-    /// <summary>Gets the same session for a single endpoint.</summary>
+    /// <summary>Gets the same session for a single endpoint. As with <see cref="ClientInvoker.At"/>, a login does not lose its TLS there.</summary>
     public Session At(string endpoint, Invocation invocation) => new(_flags, invocation, WithEndpoints([endpoint])) { Endpoints = [endpoint] };
 
     /// <summary>
@@ -191,8 +191,12 @@ internal sealed class Session : IAsyncDisposable
         }
     }
 
-    private TenetClientOptions WithEndpoints(IReadOnlyList<string> endpoints) => Options(
-        _flags, endpoints, TlsFiles.Of(_flags), new(_options.User, _options.Password, _options.Token));
+    private TenetClientOptions WithEndpoints(IReadOnlyList<string> endpoints)
+    {
+        TenetClientOptions options = Options(_flags, endpoints, TlsFiles.Of(_flags), new(_options.User, _options.Password, _options.Token));
+        options.KeepsLoginsSecret = Calls.KeepsLoginsSecret;
+        return options;
+    }
 
     private static TenetClientOptions Options(GlobalFlags flags, IReadOnlyList<string> endpoints, TlsFiles files, UserFlags user)
     {

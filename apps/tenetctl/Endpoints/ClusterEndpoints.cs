@@ -2,8 +2,8 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Members;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Findings;
 
 namespace Tenet.Ctl.Endpoints;
 
@@ -14,22 +14,15 @@ internal sealed class ClusterEndpoints(FlagSet flags)
 {
     private readonly Flag<bool> _cluster = flags.Switch("cluster", false, "use all endpoints from the cluster member list");
 
-    /// <summary>Lists them as etcdctl does: a URL without TLS gets the login too.</summary>
+    /// <summary>Leaves out a URL that refuses the login for want of TLS, unless its member has no other: the refusal is then reported.</summary>
     /// <exception cref="CommandException">The member list could not be read.</exception>
     public async Task<IReadOnlyList<string>> ListAsync(Session session) =>
-        _cluster.Value ? [.. (await MembersAsync(session)).SelectMany(static member => member.ClientURLs)] : session.NamedEndpoints;
+        _cluster.Value ? [.. (await MembersAsync(session)).SelectMany(member => UrlsOf(session, member))] : session.NamedEndpoints;
 
-    /// <summary>Leaves out the URLs at which a login would lose its TLS.</summary>
-    /// <exception cref="CommandException">The member list could not be read, or a member has only such URLs.</exception>
-    public async Task<IReadOnlyList<string>> ListSafeAsync(Session session) =>
-        _cluster.Value ? [.. (await MembersAsync(session)).SelectMany(member => SafeUrls(session, member))] : session.NamedEndpoints;
-
-    private static string[] SafeUrls(Session session, Member member)
+    private static IEnumerable<string> UrlsOf(Session session, Member member)
     {
-        string[] urls = [.. member.ClientURLs.Where(url => !MemberCall.ExposesLogin(session, url))];
-        if (urls is [] && member.ClientURLs is [var plain, ..])
-            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(member)} cannot be asked: {MemberCall.NoTls(plain)}");
-        return urls;
+        string[] safe = [.. member.ClientURLs.Where(url => !session.Calls.ExposesLogin(url))];
+        return (safe.Length > 0 ? safe : member.ClientURLs.Take(1)).Select(Phrases.WithoutUrlSecrets);
     }
 
     private static async Task<IReadOnlyList<Member>> MembersAsync(Session session)

@@ -6,6 +6,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Findings;
 
 namespace Tenet.Ctl.Members;
 
@@ -58,7 +59,7 @@ internal sealed class ClusterSurvey
 
     /// <summary>What to do if a member runs, but only at a client URL without TLS; otherwise null.</summary>
     public string? TlsAdviceFor(Member member) => AnyAnswerOf(member) is null && member.ClientURLs.FirstOrDefault(_withoutTls.Contains) is { } url
-        ? $"{NameOf(member)} answers only without TLS, unlike the endpoints. To allow logins without TLS, add {TerminalText.Safe(url)} to --endpoints"
+        ? $"{NameOf(member)} answers only without TLS, unlike the endpoints. To allow logins without TLS, add {TerminalText.Safe(Phrases.WithoutUrlSecrets(url))} to --endpoints"
         : null;
 
     /// <summary>Refuses a change after which fewer than a majority of the voters would answer.</summary>
@@ -78,7 +79,7 @@ internal sealed class ClusterSurvey
     public string DescribeMissing(IEnumerable<Member> members)
     {
         string missing = string.Join(", ", members.Where(member => AnswerOf(member) is null).Select(static member =>
-            $"{NameOf(member)} ({TerminalText.Safe(string.Join(", ", member.ClientURLs.DefaultIfEmpty("not started")))})"));
+            $"{NameOf(member)} ({TerminalText.Safe(string.Join(", ", member.ClientURLs.Select(Phrases.WithoutUrlSecrets).DefaultIfEmpty("not started")))})"));
         return missing.Length > 0 ? $"No answer from {missing}" : "All members answer";
     }
 
@@ -88,7 +89,7 @@ internal sealed class ClusterSurvey
     private async Task<MemberAnswer?> AskAsync(Session session, TenetClient client, TenetClient anonymous, string url)
     {
         Member? owner = Members.FirstOrDefault(member => member.ClientURLs.Contains(url));
-        bool endangersLogin = MemberCall.ExposesLogin(session, url);
+        bool endangersLogin = client.Invoker.ExposesLogin(url);
         ClientInvoker calls = (owner is { IsLearner: true } || endangersLogin ? anonymous : client).Invoker;
         MemberReply<StatusResponse> reply = await MemberCall.TryAsync(session, () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded));
         bool wantsLogin = reply.Failure?.Message == EtcdErrors.UserNameIsEmpty.Message;

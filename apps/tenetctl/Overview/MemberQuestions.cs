@@ -125,7 +125,7 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
         string url, ClientMethod<TRequest, TResponse> method, TRequest request, TimeSpan more = default)
         where TRequest : class
         where TResponse : class
-        => MemberCall.TryIfSafeAsync(session, url, () =>
+        => MemberCall.TryAsync(session, () =>
         {
             Channel channel = session.Calls.At(url).Pool.All[0].Channel;
             return channel.UnaryAsync(method, request, new CallOptions { Timeout = _limit + more }, _token, session.Cancellation);

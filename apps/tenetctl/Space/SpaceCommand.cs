@@ -4,7 +4,6 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Members;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
 using Tenet.Offline.Space;
@@ -98,14 +97,14 @@ internal static class SpaceCommand
             return report with { Advice = await AdviseAsync(whole, endpoint: null, members.Members.Count) };
 
         // Only the member that has raised the alarm knows why.
-        bool mayAsk = !MemberCall.ExposesLogin(session, url);
+        bool mayAsk = !session.Calls.ExposesLogin(url);
         (bool answers, SpaceResponse? its) = mayAsk ? await AskOneAsync(session, url, new(request) { Prefix = ByteString.Empty }, counting) : (false, null);
 
         // A command for the whole cluster would wait for a member that is down.
         SpaceAdvice advice = await AdviseAsync(its ?? whole, its is null ? null : url, answers ? members.Members.Count : 1);
         string note = $"Member {SpaceText.Name(ByteString.CopyFromUtf8(raiser.Name))} has raised the alarm, and " + (answers, its) switch
         {
-            _ when !mayAsk => $"cannot be asked: {MemberCall.NoTls(url)}.",
+            _ when !mayAsk => $"cannot be asked: {CallErrors.NoTls(url)}.",
             (false, _) => "does not answer. If it is down, a leader with space ends its alarm after 10 s.",
             (_, null) => "cannot say why. Check its quota.",
             _ => "says:",

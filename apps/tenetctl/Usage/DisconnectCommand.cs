@@ -45,7 +45,7 @@ internal static class DisconnectCommand
             Invocation calls = globals.Debug.Value ? invocation : UsageErrors.WithoutWarnings(invocation, invocation.Cancellation);
             List<EndpointAnswer<DisconnectResponse>> answers = [];
             int exitCode = ExitCode.Success;
-            foreach (string endpoint in await endpoints.ListSafeAsync(session))
+            foreach (string endpoint in await endpoints.ListAsync(session))
             {
                 await using Session one = session.At(endpoint, calls);
                 try

@@ -51,7 +51,7 @@ internal static class TopCommand
             OutputFormat format = session.Display.Format;
             if (format is OutputFormat.Fields or OutputFormat.Protobuf)
                 throw OutputFormats.Unsupported(format);
-            IReadOnlyList<string> asked = await endpoints.ListSafeAsync(session);
+            IReadOnlyList<string> asked = await endpoints.ListAsync(session);
             if (format != OutputFormat.Json && invocation.Console.OutputIsTerminal)
                 return await FollowAsync(session, asked, invocation, options, interval.IsGiven ? interval.Value : IntervalLive);
             Invocation calls = globals.Debug.Value ? invocation : UsageErrors.WithoutWarnings(invocation, invocation.Cancellation);

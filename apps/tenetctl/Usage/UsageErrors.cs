@@ -9,7 +9,7 @@ namespace Tenet.Ctl.Usage;
 internal static class UsageErrors
 {
     /// <summary>True if asking again does not help.</summary>
-    public static bool IsRefusal(CallException exception) => exception.Code == StatusCode.Unimplemented || NeedsRoot(exception);
+    public static bool IsRefusal(CallException exception) => exception is PlainLoginException or { Code: StatusCode.Unimplemented } || NeedsRoot(exception);
 
     /// <summary>Gets the reason as one line that is safe for a terminal.</summary>
     public static string Text(CallException exception) => exception switch

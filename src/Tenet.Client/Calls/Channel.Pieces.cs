@@ -18,6 +18,7 @@ public sealed partial class Channel : IPiecewiseInvoker
         where TRequest : class
         where TResponse : class
     {
+        RequireSecrecy(method.Path, options, token is not null);
         byte[] frame = MessageWriter.Rent(method.RequestCodec, request, _options.SendBytesMax, out int length);
         MessageContent content = new(frame, length);
         HttpResponseMessage? response = null;

@@ -118,6 +118,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         where TRequest : class
         where TResponse : class
     {
+        RequireSecrecy(method.Path, options, token is not null);
         byte[] frame = MessageWriter.Rent(method.RequestCodec, request, _options.SendBytesMax, out int length);
         int bytesMax = Math.Min(_options.ReceiveBytesMax, options.ReceiveBytesMax);
         bool wasSent = false;
@@ -202,6 +203,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         where TRequest : class
         where TResponse : class
     {
+        RequireSecrecy(method.Path, options, token is not null);
         StreamedContent content = new();
         ChannelOptions limits = options.ReceiveBytesMax < _options.ReceiveBytesMax ? _options with { ReceiveBytesMax = options.ReceiveBytesMax } : _options;
         return new DuplexCall<TRequest, TResponse>(method, this, limits, Bound(options), _http, Compose(method.Path, content, options, token), content, cancellation);

@@ -44,6 +44,9 @@ public sealed record ChannelOptions
     /// <summary>The files that <see cref="Tls"/> comes from; null if it does not come from files.</summary>
     internal ClientTls? TlsFiles { get; init; }
 
+    /// <summary>True to refuse calls with a password or token if the endpoint has no TLS.</summary>
+    internal bool KeepsLoginsSecret { get; init; }
+
     /// <inheritdoc cref="TenetClientOptions.Outgoing"/>
     internal Outgoing Outgoing { get; init; } = Outgoing.Direct;
 }

@@ -42,6 +42,12 @@ internal sealed record EndpointAddress(string Text, Uri Root, string? SocketPath
         return problem.Length == 0;
     }
 
+    /// <summary>True if an endpoint is reached with TLS. It need not be well-formed.</summary>
+    public static bool UsesTls(string text, bool hasTls) =>
+        text.StartsWith("https://", StringComparison.OrdinalIgnoreCase)
+        || text.StartsWith("unixs:", StringComparison.Ordinal)
+        || (hasTls && !text.StartsWith("unix:", StringComparison.Ordinal) && !text.Contains("://", StringComparison.Ordinal));
+
     /// <summary>HttpClient takes the name to verify from the request's authority; gRPC takes the authority from that name.</summary>
     public Uri RootFor(SslClientAuthenticationOptions? tls) => Root.Scheme == Uri.UriSchemeHttps && tls?.TargetHost is { Length: > 0 } name ? new Uri($"https://{name}") : Root;
 

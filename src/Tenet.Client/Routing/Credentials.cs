@@ -25,6 +25,9 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
     /// <summary>True if a refused token can be replaced.</summary>
     public bool CanRefresh { get; } = string.IsNullOrEmpty(fixedToken) && !string.IsNullOrEmpty(user);
 
+    /// <summary>True if there is a password or a token.</summary>
+    public bool HasLogin { get; } = !string.IsNullOrEmpty(fixedToken) || !string.IsNullOrEmpty(user);
+
     /// <summary>True if a call without a deadline repeats a login that no member has answered.</summary>
     public bool WaitsThroughOutages => _hasLoggedIn || !limitsFirstLogin;
 
