@@ -5,12 +5,14 @@ using YamlDotNet.Core.Events;
 
 namespace Tenet.Undo.KeyFiles;
 
-/// <summary>Reads nested JSON as keys from which Tenet.Extensions.Configuration gives the values that .NET gives for the file itself.</summary>
-/// <param name="events">JSON, whose reader limits the depth.</param>
+/// <summary>Reads nested JSON or YAML as keys from which Tenet.Extensions.Configuration gives the values that .NET gives for that JSON.</summary>
+/// <param name="events">JSON or a <see cref="YamlTree"/>, which both limit the depth.</param>
+/// <param name="format">The format of the file.</param>
 /// <param name="limits">How large the file may be.</param>
-internal sealed class AppSettings(IParser events, KeyFileLimits limits)
+internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileLimits limits)
 {
     private const string HowRead = "The file is read as .NET reads appsettings.json. Nested names are joined with /, as in Logging/LogLevel/Default.";
+    private const string HowYamlIsRead = "The file is read as nested YAML. Names are joined with /, as in server/port. Values such as no, 010 and 1e3 stay as written.";
 
     private readonly EntryList _entries = new(limits);
     private readonly Dictionary<string, long> _lines = new(StringComparer.OrdinalIgnoreCase);
@@ -21,21 +23,24 @@ internal sealed class AppSettings(IParser events, KeyFileLimits limits)
 
     public static bool IsName(string name) => Path.GetFileName(name).StartsWith("appsettings", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>True if a JSON object has sections, and no sign of an export: a name with a slash, wrapped bytes, or the fields of <c>get -w json</c>.</summary>
-    public static bool Resembles(ReadOnlyMemory<byte> text)
+    /// <summary>True if a mapping has sections, and no sign of an export: a name with a slash, wrapped bytes, or the fields of <c>get -w json</c>.</summary>
+    public static bool Resembles(Func<IParser> open)
     {
         bool hasSections = false;
         try
         {
-            if (RangeAnswer.Begins(new JsonEvents(text)))
+            if (RangeAnswer.Begins(open()))
                 return false;
-            JsonEvents json = new(text);
-            json.MoveNext();
-            json.Consume<MappingStart>();
-            while (json.TryConsume<Scalar>(out Scalar? name))
+            IParser file = open();
+            file.MoveNext();
+            KeyFileReader.SkipEmptyDocuments(file);
+            if (file.Current is not MappingStart)
+                return false;
+            file.MoveNext();
+            while (file.Current is Scalar name && file.MoveNext())
             {
-                hasSections |= json.Current is not Scalar;
-                if (name.Value.Contains('/', StringComparison.Ordinal) || SkipValue(json))
+                hasSections |= file.Current is MappingStart or SequenceStart;
+                if (name.Value.Contains('/', StringComparison.Ordinal) || SkipValue(file))
                     return false;
             }
         }
@@ -52,36 +57,34 @@ internal sealed class AppSettings(IParser events, KeyFileLimits limits)
     {
         events.Consume<MappingStart>();
         ReadSection("");
-        return new KeyFile(_entries.All, [HowRead, .. _arrays.IfAny, .. _truths.IfAny, .. _nulls.IfAny]);
+        return new KeyFile(_entries.All, [format == KeyFileFormat.Json ? HowRead : HowYamlIsRead, .. _arrays.IfAny, .. _truths.IfAny, .. _nulls.IfAny]);
     }
 
     /// <returns>True if the value has the form in which an export wraps bytes or text.</returns>
-    private static bool SkipValue(JsonEvents json)
+    private static bool SkipValue(IParser file)
     {
         List<ParsingEvent> first = [];
         int depth = 0;
         do
         {
-            ParsingEvent next = json.Consume<ParsingEvent>();
+            ParsingEvent next = file.Consume<ParsingEvent>();
             depth += next.NestingIncrease;
             if (first.Count < 4)
                 first.Add(next);
         }
         while (depth > 0);
-        if (first is not [MappingStart, Scalar field, Scalar content, MappingEnd])
+        if (first is not [MappingStart { Style: MappingStyle.Flow }, Scalar { Style: ScalarStyle.DoubleQuoted } field, Scalar content, MappingEnd])
             return false;
         return field.Value == KeyFileReader.BytesField || (field.Value == KeyFileReader.TextField && content.Value.StartsWith(Base64Marks.Mark, StringComparison.Ordinal));
     }
 
-    private static string Quote(string name) => KeyFileException.Quote(Encoding.UTF8.GetBytes(name));
-
-    private static string SegmentsOf(Scalar name)
+    private string SegmentsOf(Scalar name)
     {
-        const string Advice = "Rename it, or put the whole file into one key and read that with TenetValueFormat.Json.";
+        string advice = $"Rename it, or put the whole file into one key{(format == KeyFileFormat.Json ? " and read that with TenetValueFormat.Json" : "")}.";
         if (name.Value.Contains('/', StringComparison.Ordinal))
-            throw new KeyFileException(name.Start.Line, $"The name {Quote(name.Value)} has a /, which begins a section in a key. {Advice}");
+            throw new KeyFileException(name.Start.Line, $"The name {KeyFileException.Quote(name.Value)} has a /, which begins a section in a key. {advice}");
         if ($":{name.Value}:".Contains("::", StringComparison.Ordinal))
-            throw new KeyFileException(name.Start.Line, $"The name {Quote(name.Value)} is empty or has an empty part, which a key cannot express. {Advice}");
+            throw new KeyFileException(name.Start.Line, $"The name {KeyFileException.Quote(name.Value)} is empty or has an empty part, which a key cannot express. {advice}");
         return name.Value.Replace(':', '/');
     }
 
@@ -134,7 +137,7 @@ internal sealed class AppSettings(IParser events, KeyFileLimits limits)
         if (_lines.Count == limits.KeysMax)
             throw limits.TooManyKeys();
         if (!_lines.TryAdd(path, line))
-            throw new KeyFileException(line, $"The setting {Quote(path)} is also in line {_lines[path]}; .NET ignores upper and lower case. Remove one of the two.");
+            throw new KeyFileException(line, $"The setting {KeyFileException.Quote(path)} is also in line {_lines[path]}; .NET ignores upper and lower case. Remove one of the two.");
         if (value is null)
             _nulls.Add(line);
         else

@@ -3,10 +3,13 @@ namespace Tenet.Undo.KeyFiles;
 /// <summary>Collects the entries of a file, and refuses an empty key, a key twice, and more than the limits allow.</summary>
 internal sealed class EntryList(KeyFileLimits limits)
 {
-    private readonly Dictionary<byte[], int> _lines = new(EqualityComparer<byte[]>.Create(static (one, other) => one.AsSpan().SequenceEqual(other), HashOf));
+    private readonly Dictionary<byte[], int> _places = new(EqualityComparer<byte[]>.Create(static (one, other) => one.AsSpan().SequenceEqual(other), HashOf));
     private long _bytes;
 
     public List<KeyFileEntry> All { get; } = [];
+
+    /// <returns>Null if no entry has the key.</returns>
+    public byte[]? ValueOf(byte[] key) => _places.TryGetValue(key, out int place) ? All[place].Value : null;
 
     /// <exception cref="KeyFileException">The entry is refused.</exception>
     public void Add(byte[] key, byte[] value, long line)
@@ -19,8 +22,8 @@ internal sealed class EntryList(KeyFileLimits limits)
         _bytes += key.Length + value.Length;
         if (_bytes > 2L * limits.BytesMax)
             throw new KeyFileException(line, $"Aliases make the values larger than {limits.BytesMax >> 19} MiB. {limits.Advice}") { Problem = KeyFileProblem.TooLarge };
-        if (!_lines.TryAdd(key, (int)line))
-            throw new KeyFileException(line, $"The key {KeyFileException.Quote(key)} is also in line {_lines[key]}. Remove one of the two.");
+        if (!_places.TryAdd(key, All.Count))
+            throw new KeyFileException(line, $"The key {KeyFileException.Quote(key)} is also in line {All[_places[key]].Line}. Remove one of the two.");
         All.Add(new KeyFileEntry(key, value, (int)line));
     }
 

@@ -11,14 +11,22 @@ internal sealed class EnvFile
     private const string HowRead = "The file is read as a .env file. Names are kept; export, comments and the quotes around values are removed.";
     private const string UseQuotes = "Put the value in single quotes to keep it as written.";
 
+    /// <summary>Each line can double a value, so a short file could ask for any amount of memory.</summary>
+    private const int ExpandedBytesMax = 16 << 20;
+
     private static readonly SearchValues<byte> NameBytes = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-:"u8);
+    private static readonly SearchValues<byte> VariableBytes = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"u8);
     private static readonly SearchValues<byte> ShellBytes = SearchValues.Create(" \t\"';&|<>()"u8);
 
     private readonly CountedNote _escapes = new(@"In double quotes, \n and \r become line breaks, and \"" and \\ lose their first backslash");
+    private readonly CountedNote _references = new("${NAME} is replaced by the value that NAME has earlier in the file");
+    private readonly KeyFileLimits _limits;
+    private readonly EntryList _entries;
     private ReadOnlyMemory<byte> _rest;
     private int _line = 1;
+    private long _expandedBytes;
 
-    private EnvFile(ReadOnlyMemory<byte> text) => _rest = text;
+    private EnvFile(ReadOnlyMemory<byte> text, KeyFileLimits limits) => (_rest, _limits, _entries) = (text, limits, new EntryList(limits));
 
     private static ReadOnlySpan<byte> Blanks => " \t"u8;
 
@@ -30,9 +38,9 @@ internal sealed class EnvFile
     public static bool IsName(string name) => $"{Path.GetFileName(name)}.".Contains(".env.", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>True if the first line that is no comment is an assignment.</summary>
-    public static bool Begins(ReadOnlyMemory<byte> text)
+    public static bool Begins(ReadOnlyMemory<byte> text, KeyFileLimits limits)
     {
-        EnvFile file = new(text);
+        EnvFile file = new(text, limits);
         file.SkipComments();
         file.TakeExport();
         return file.TakeName() is not null;
@@ -43,14 +51,13 @@ internal sealed class EnvFile
     /// <exception cref="KeyFileException">A line is invalid or ambiguous.</exception>
     public static KeyFile Read(ReadOnlyMemory<byte> text, KeyFileLimits limits)
     {
-        EnvFile file = new(text);
-        EntryList entries = new(limits);
+        EnvFile file = new(text, limits);
         for (file.SkipComments(); !file.Rest.IsEmpty; file.SkipComments())
-            file.ReadAssignment(entries);
-        return entries.All.Count > 0 ? new KeyFile(entries.All, [HowRead, .. file._escapes.IfAny]) : throw KeyFileException.Empty();
+            file.ReadAssignment();
+        return file._entries.All.Count > 0 ? new KeyFile(file._entries.All, [HowRead, .. file._escapes.IfAny, .. file._references.IfAny]) : throw KeyFileException.Empty();
     }
 
-    private void ReadAssignment(EntryList entries)
+    private void ReadAssignment()
     {
         int line = _line;
         bool isForShell = TakeExport();
@@ -63,7 +70,7 @@ internal sealed class EnvFile
         };
         if (!IsAtEndOfValue())
             throw new KeyFileException(line, $"Text follows the quote that closes this value in line {_line}. Add the missing quote, or put the value in the other kind of quotes.");
-        entries.Add(name, value, line);
+        _entries.Add(name, value, line);
     }
 
     private bool IsAtEndOfValue() => RestOfLine.TrimStart(Blanks) is [] or [(byte)'#', ..] && !Rest.StartsWith("#"u8);
@@ -101,9 +108,10 @@ internal sealed class EnvFile
             throw Refusal($"A backslash without quotes is an escape to some programs only. {UseQuotes}");
         if (isForShell && (value.ContainsAny(ShellBytes) || value.StartsWith("~"u8)))
             throw Refusal($"A shell would split or change this value, and other programs would not. {UseQuotes}");
-        for (int at = 0; at < value.Length; at++)
-            RefuseExpansion(value[at..]);
-        return value.ToArray();
+        List<byte> expanded = [];
+        while (!value.IsEmpty)
+            value = value[Expand(value, expanded)..];
+        return [.. expanded];
     }
 
     private ReadOnlySpan<byte> WithoutComment(ReadOnlySpan<byte> text)
@@ -140,11 +148,12 @@ internal sealed class EnvFile
         List<byte> value = [];
         while (!Rest.IsEmpty)
         {
-            RefuseExpansion(Rest);
-            byte next = Take(1)[0];
-            if (next == '"')
+            if (Rest[0] is not ((byte)'"' or (byte)'\\'))
+                Take(Expand(Rest, value));
+            else if (Take(1)[0] == '"')
                 return [.. value];
-            value.Add(next == '\\' ? TakeEscaped() : next);
+            else
+                value.Add(TakeEscaped());
         }
 
         throw Unclosed(line);
@@ -160,11 +169,42 @@ internal sealed class EnvFile
         return "\n\r\"\\"u8[which];
     }
 
-    private void RefuseExpansion(ReadOnlySpan<byte> text)
+    /// <summary>Adds what the text begins with to a value: a byte, or what <c>${NAME}</c> stands for.</summary>
+    /// <returns>The number of bytes that were read.</returns>
+    private int Expand(ReadOnlySpan<byte> text, List<byte> value)
     {
-        bool isVariable = text is [(byte)'$', var next, ..] && (char.IsAsciiLetterOrDigit((char)next) || "_{($'!?#@*-["u8.Contains(next));
+        if (text.StartsWith("${"u8))
+        {
+            ReadOnlySpan<byte> name = NameInBraces(text[2..]);
+            value.AddRange(ValueOf(name));
+            return name.Length + "${}".Length;
+        }
+
+        bool isVariable = text is [(byte)'$', var next, ..] && (char.IsAsciiLetterOrDigit((char)next) || "_($'!?#@*-["u8.Contains(next));
         if (isVariable || text.StartsWith("`"u8))
-            throw Refusal("Some programs replace what follows $ or `, and others do not. Write the final value, in single quotes if it has such a character.");
+            throw Refusal($"Some programs replace what follows $ or `, and others do not. Write ${{NAME}} for a name from an earlier line. {UseQuotes}");
+        value.Add(text[0]);
+        return 1;
+    }
+
+    private ReadOnlySpan<byte> NameInBraces(ReadOnlySpan<byte> text)
+    {
+        int end = text.IndexOfAnyExcept(VariableBytes);
+        if (end <= 0 || text[end] != '}' || char.IsAsciiDigit((char)text[0]))
+            throw Refusal($"Programs agree only on a plain ${{NAME}}, without a default or another operator. Write the final value. {UseQuotes}");
+        return text[..end];
+    }
+
+    private byte[] ValueOf(ReadOnlySpan<byte> name)
+    {
+        byte[] value = _entries.ValueOf(name.ToArray())
+            ?? throw Refusal($"No earlier line defines the name in ${{…}}, and import never reads the environment. Define it above, or write the final value. {UseQuotes}");
+        int most = Math.Min(ExpandedBytesMax, _limits.BytesMax);
+        _expandedBytes += value.Length;
+        if (_expandedBytes > most)
+            throw new KeyFileException(_line, $"Replacing ${{NAME}} adds more than {most >> 20} MiB to the values. {_limits.Advice}") { Problem = KeyFileProblem.TooLarge };
+        _references.Add(_line);
+        return value;
     }
 
     private void Skip(ReadOnlySpan<byte> bytes) => Take(Rest.Length - Rest.TrimStart(bytes).Length);

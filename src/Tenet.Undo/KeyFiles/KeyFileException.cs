@@ -18,6 +18,8 @@ internal sealed class KeyFileException(string message) : Exception(message)
 
     public static KeyFileException Empty() => new(1, "The file is empty, or has only comments.");
 
+    public static string Quote(string name) => Quote(Encoding.UTF8.GetBytes(name));
+
     /// <summary>Quotes the beginning of a key for a message, in one line of visible characters.</summary>
     public static string Quote(ReadOnlySpan<byte> key)
     {

@@ -14,7 +14,7 @@ internal sealed class KeyFileReader
     /// <summary><c>{"text": "…"}</c> is a text, whatever it begins with.</summary>
     public const string TextField = "text";
 
-    private const string Tags = "tag:yaml.org,2002:";
+    private const string Tags = YamlEvents.Tags;
 
     private readonly IParser _events;
     private readonly EntryList _entries;
@@ -64,14 +64,14 @@ internal sealed class KeyFileReader
             return ReadJson(text, name, limits, meaning);
         if (FormatOf(name) is not null)
             return ReadYaml();
-        bool isAssignment = EnvFile.Begins(text);
+        bool isAssignment = EnvFile.Begins(text, limits);
         if (!YamlEvents.BeginsAsMapping(text))
             return isAssignment || EnvFile.IsName(name) ? EnvFile.Read(text, limits) : ReadYaml();
         if (!isAssignment)
             return ReadYaml();
         return EnvFile.IsName(name) ? EnvFile.Read(text, limits) : WithDoubt(ReadYaml);
 
-        KeyFile ReadYaml() => ReadKeys(() => new YamlEvents(text), limits, meaning);
+        KeyFile ReadYaml() => ReadYamlKeys(text, limits, meaning);
     }
 
     /// <summary>A line such as <c>A=b: c</c> is valid in both formats.</summary>
@@ -98,9 +98,21 @@ internal sealed class KeyFileReader
             KeyFile keys = ReadKeys(() => new JsonEvents(text), limits, meaning);
             return isNamed ? keys.WithNote("The file has no sections, so it is read as a plain mapping of keys to values.") : keys;
         }
-        catch (KeyFileException refusal) when (refusal.Problem == KeyFileProblem.Invalid && (isNamed || AppSettings.Resembles(text)))
+        catch (KeyFileException refusal) when (refusal.Problem == KeyFileProblem.Invalid && (isNamed || AppSettings.Resembles(() => new JsonEvents(text))))
         {
-            return ReadDocument(new JsonEvents(text), events => new AppSettings(events, limits).Read());
+            return ReadDocument(new JsonEvents(text), events => new AppSettings(events, KeyFileFormat.Json, limits).Read());
+        }
+    }
+
+    private static KeyFile ReadYamlKeys(ReadOnlyMemory<byte> text, KeyFileLimits limits, MarkMeaning meaning)
+    {
+        try
+        {
+            return ReadKeys(() => new YamlEvents(text), limits, meaning);
+        }
+        catch (KeyFileException refusal) when (refusal.Problem == KeyFileProblem.Invalid && AppSettings.Resembles(() => new YamlEvents(text)))
+        {
+            return ReadDocument(new YamlEvents(text), events => new AppSettings(new YamlTree(events, limits), KeyFileFormat.Yaml, limits).Read());
         }
     }
 
@@ -128,7 +140,7 @@ internal sealed class KeyFileReader
         return read;
     }
 
-    private static void SkipEmptyDocuments(IParser events)
+    public static void SkipEmptyDocuments(IParser events)
     {
         while (events.Current is Scalar { Style: ScalarStyle.Plain, Value: "", Tag.IsEmpty: true })
             events.MoveNext();
@@ -138,7 +150,7 @@ internal sealed class KeyFileReader
     {
         "!" or Tags + "str" or Tags + "int" or Tags + "float" or Tags + "bool" or Tags + "timestamp" => Encoding.UTF8.GetBytes(scalar.Value),
         Tags + "binary" => Decode(scalar),
-        _ => throw new KeyFileException(scalar.Start.Line, "This tag is not supported. A text that begins with ! needs quotes."),
+        _ => throw YamlEvents.UnknownTag(scalar),
     };
 
     private static byte[] Decode(Scalar scalar) =>
@@ -183,9 +195,7 @@ internal sealed class KeyFileReader
     private byte[] KeyOf(Scalar name, long line)
     {
         byte[] key = BytesOf(name);
-        // Joined files have a byte order mark in the middle, and text from web pages is indented with no-break spaces.
-        if (name is { Style: ScalarStyle.Plain, Value: [var first, ..] } && (char.IsWhiteSpace(first) || QuotedText.IsHidden(first)))
-            throw new KeyFileException(line, $"The key begins with the invisible character U+{(int)first:X4}. Remove it, or put the key in quotes.");
+        YamlEvents.RequireVisible(name);
         bool mayBeMarked = _meaning == MarkMeaning.Unknown ? name.Style == ScalarStyle.DoubleQuoted : _meaning == MarkMeaning.Bytes;
         if (!mayBeMarked || !name.Tag.IsEmpty || Base64Marks.Exported(key) is not { } bytes)
             return key;

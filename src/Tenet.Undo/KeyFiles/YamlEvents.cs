@@ -8,6 +8,11 @@ namespace Tenet.Undo.KeyFiles;
 /// <summary>The events of the nodes in a YAML text, without those of streams and documents. Every failure of the parser becomes a refusal.</summary>
 internal sealed class YamlEvents : IParser
 {
+    public const string Tags = "tag:yaml.org,2002:";
+
+    /// <summary>As in JSON.</summary>
+    public const int DepthMax = 64;
+
     /// <summary>
     /// YAML allows 1,024 characters for a key without <c>?</c>, but earlier exports have longer ones. The scanner keeps the tokens of so many characters.
     /// </summary>
@@ -21,6 +26,7 @@ internal sealed class YamlEvents : IParser
 
     private readonly Scanner _scanner;
     private readonly Parser _parser;
+    private int _depth;
 
     /// <param name="text">The result of <see cref="FileText.Of"/>.</param>
     /// <exception cref="KeyFileException">The text defines tags, of which the parser would keep any number.</exception>
@@ -53,12 +59,27 @@ internal sealed class YamlEvents : IParser
         }
     }
 
+    public static KeyFileException UnknownTag(NodeEvent node) => new(node.Start.Line, "This tag is not supported. A text that begins with ! needs quotes.");
+
+    public static KeyFileException TooDeep(ParsingEvent node) => new(node.Start.Line, $"The depth of sections and lists is more than {DepthMax}. Nest them less deeply.");
+
+    /// <summary>Joined files have a byte order mark in the middle, and text from web pages is indented with no-break spaces.</summary>
+    /// <exception cref="KeyFileException">The name begins with such a character.</exception>
+    public static void RequireVisible(Scalar name)
+    {
+        if (name is { Style: ScalarStyle.Plain, Value: [var first, ..] } && (char.IsWhiteSpace(first) || QuotedText.IsHidden(first)))
+            throw new KeyFileException(name.Start.Line, $"The key begins with the invisible character U+{(int)first:X4}. Remove it, or put the key in quotes.");
+    }
+
     /// <exception cref="KeyFileException">The text is not YAML.</exception>
     public bool MoveNext()
     {
         do
             Current = Next();
         while (Current is StreamStart or StreamEnd or DocumentStart or DocumentEnd);
+        _depth += Current?.NestingIncrease ?? 0;
+        if (_depth > DepthMax)
+            throw TooDeep(Current!);
         // The parser overlooks the colon after a word that begins with *, and would end such a key at the next one.
         if (Current is Scalar { Style: ScalarStyle.Plain } plain && plain.Value.Contains(": ", StringComparison.Ordinal))
             throw new KeyFileException(plain.Start.Line, "A key or value with * and a colon needs quotes.");

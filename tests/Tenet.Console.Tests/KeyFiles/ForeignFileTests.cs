@@ -23,6 +23,16 @@ public sealed class ForeignFileTests
         Json__Value={"a": 1}
         """;
 
+    private const string WithNames = """
+        APP_NAME="My shop"
+        APP_KEY=
+        PASSWORD='${APP_NAME}'
+        # HOST=db
+        MAIL_FROM_NAME="${APP_NAME}"
+        TITLE=${MAIL_FROM_NAME}${APP_KEY}: 5$ # comment
+        export URL="db://${PASSWORD}\n"
+        """;
+
     private const string Consul = """
         [
           {"key": "shop/", "flags": 0, "value": ""},
@@ -56,6 +66,7 @@ public sealed class ForeignFileTests
 
     [Theory]
     [InlineData(Consul, "-", "shop/port→8080|shop/none→|shop/full/→\0", "consul kv export.*Folders.*1, the first in line 2.*flags.*1, the first in line 3")]
+    [InlineData(WithNames, "-", "APP_NAME→My shop|APP_KEY→|PASSWORD→${APP_NAME}|MAIL_FROM_NAME→My shop|TITLE→My shop: 5$|URL→db://${APP_NAME}\n", "is replaced.*4, the first in line 5")]
     [InlineData("[]", "consul.json", "", "consul kv export")]
     [InlineData(Settings, "-", "A/B/C→1.10|A/text→base64:/w==|List/0→True|List/2→", "as .NET reads.*Arrays.*True.*Nulls.*2, the first in line 2")]
     [InlineData("""{"A": 1, "B": null}""", "appsettings.Development.json", "A→1", "as .NET reads")]
@@ -73,7 +84,14 @@ public sealed class ForeignFileTests
     }
 
     [Theory]
-    [InlineData("A=1\nB=${hunter2}", "Some programs replace")]
+    [InlineData("A=1\nB=${hunter2}", "No earlier line defines")]
+    [InlineData("A=1\nB=${PATH}", "No earlier line defines")]
+    [InlineData("A=1\nB=${B}", "No earlier line defines")]
+    [InlineData("A=1\nB=${C}\nC=3", "No earlier line defines")]
+    [InlineData("A=1\nB=${A:-hunter2}", "Programs agree only on a plain")]
+    [InlineData("A=1\nB=${A", "Programs agree only on a plain")]
+    [InlineData("A=1\nB=$A", "Some programs replace")]
+    [InlineData("A=1\nB=$${A}", "Some programs replace")]
     [InlineData("A=\"1\n$hunter2\"", "Some programs replace")]
     [InlineData("A=1\nB=`hunter2`", "Some programs replace")]
     [InlineData("A=1\nB=hunter2#3", "This # begins")]
@@ -105,6 +123,13 @@ public sealed class ForeignFileTests
     }
 
     [Fact]
+    public void Names_that_double_a_value_in_each_line_are_bounded()
+    {
+        string text = "A0=x\n" + string.Concat(Enumerable.Range(1, 60).Select(static i => $"A{i}=${{A{i - 1}}}${{A{i - 1}}}\n"));
+        Assert.StartsWith("line 21: Replacing ${NAME} adds more than 1 MiB", Assert.Throws<KeyFileException>(() => Read(text, ".env")).Message);
+    }
+
+    [Fact]
     public void Depth_and_joined_names_are_bounded()
     {
         string nulls = string.Join(',', Enumerable.Repeat("null", 900));
@@ -115,6 +140,8 @@ public sealed class ForeignFileTests
 
     [Theory]
     [InlineData(Env)]
+    [InlineData(WithNames)]
+    [InlineData(NestedYamlTests.Settings)]
     [InlineData(Consul)]
     [InlineData(Settings)]
     public void A_damaged_file_is_read_or_refused_with_a_line(string text)

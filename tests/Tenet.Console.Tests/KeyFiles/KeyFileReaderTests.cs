@@ -32,7 +32,7 @@ public sealed class KeyFileReaderTests
     [InlineData("{\r\"a\": 1,\r\"b\": null}", "line 3: The key \"b\" has no value.")]
     [InlineData("a: 1\nb: 2\n\"\\x61\": 3", "line 3: The key \"a\" is also in line 1.")]
     [InlineData("{\"\\u001b\": 1,\n\"\\u001b\": 1}", "line 2: The key \"\\u001b\" is also in line 1.")]
-    [InlineData("a: 1\ndb:\n  host: x", "line 2: The value of \"db\" is a mapping or a list.")]
+    [InlineData("/a: 1\ndb:\n  host: x", "line 2: The value of \"db\" is a mapping or a list.")]
     [InlineData("{\"/a\": [1]}", "line 1: The value of \"/a\" is a mapping or a list.")]
     [InlineData("{\"/title\": {\"text\": \"Hello\"}}", "line 1: The value of \"/title\" is a mapping or a list.")]
     [InlineData("a: 1\n---\nb: 2", "line 3: A second document begins here.")]
@@ -116,7 +116,7 @@ public sealed class KeyFileReaderTests
         Assert.Equal("The file has more than 1,000 keys. Split it.", Assert.Throws<KeyFileException>(() => Read(Lines(1001, "v"))).Message);
         Assert.Equal("The file is larger than 1 MiB. Split it.", RefusalOf(new byte[(1 << 20) + 1]).Message);
         Assert.StartsWith("line 21: Aliases make", Assert.Throws<KeyFileException>(() => Read($"a: &a {new string('x', 100_000)}\n{Lines(900, "*a")}")).Message);
-        Assert.StartsWith("line 1: The value of \"a\" is a mapping", Assert.Throws<KeyFileException>(() => Read("a: " + new string('[', 1_000_000))).Message);
+        Assert.StartsWith("line 1: The depth of sections and lists is more than 64.", Assert.Throws<KeyFileException>(() => Read("a: " + new string('[', 1_000_000))).Message);
     }
 
     private static KeyFile Read(string file, string name = "", MarkMeaning meaning = MarkMeaning.Unknown) =>

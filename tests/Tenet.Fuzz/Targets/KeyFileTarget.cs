@@ -15,7 +15,10 @@ internal sealed class KeyFileTarget : FuzzTarget
         "a", "/app/", "two words", " ", "  ", "\n", "\n", "\n  ", "\r", "\t", "#", " #", ":", ": ", "- ", "? ", "\"", "'", "\\", "{", "}", "[", "]", ",", "|", "|+2\n", ">-\n",
         "&a ", "*a ", "!", "!!binary ", "!!str ", "!<", "%", "%YAML 1.2\n", "---", "\n---\n", "\n...\n", "<<", "null", "1.10", "base64:", "base64:/w==", "header", "kvs", "count",
         "\\ud83d", "\\UFFFFFFFF", "//", "/*", "\0", "\u007f", "\u0085", "\u00a0", "\u00fc", "\u2028", "\ufeff", "\uffff", "\U0001F400",
+        "${A}", "${", "$", "=", "<<: *a\n",
     ];
+
+    private static readonly string[] Starts = ["a: ", "a: &a\n  b: [1, {c: d}]\ne:\n  <<: *a\n  f: *a\n", "A=1\nB=\"${A}\"\nC=${B}x\n"];
 
     public override string Summary => "exports of any bytes in JSON and YAML, whole and damaged";
 
@@ -55,7 +58,7 @@ internal sealed class KeyFileTarget : FuzzTarget
 
     private static byte[] Damage(SeededRandom random, byte[] file)
     {
-        string text = random.Chance(0.3) ? "a: " : Encoding.UTF8.GetString(file);
+        string text = random.Chance(0.4) ? Starts[random.Next(Starts.Length)] : Encoding.UTF8.GetString(file);
         for (int times = 1 + random.Next(6); times > 0; times--)
             text = text.Insert(random.Next(text.Length + 1), Token(random));
         return Encoding.UTF8.GetBytes(text);
