@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Runtime.InteropServices;
 using Tenet.App.Checking;
 using Tenet.App.CommandLine;
 using Tenet.App.Kubernetes;
@@ -7,11 +6,11 @@ using Tenet.App.Logging;
 using Tenet.App.Machines;
 using Tenet.App.Proxies;
 using Tenet.App.Setup;
-using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
 using Tenet.Hosting.Settings;
-using Tenet.Server;
+using CommandConsole = Tenet.CommandLine.CommandConsole;
+using UsageText = Tenet.CommandLine.UsageText;
 
 namespace Tenet.App;
 
@@ -28,39 +27,44 @@ internal static class Launcher
         StandardStreams.SilenceClosed();
         if (arguments is ["kubernetes", ..])
             return await KubernetesCommands.RunAsync(arguments[1..]);
-        if (arguments is [CheckCommand.Name, .. var files])
+        if (arguments is [CheckCommand.Name, .. var files] && files is not ["-h" or "--help"])
             return CheckCommand.Run(files, Console.Out);
+        // Only the gRPC proxy has --enable-pprof.
+        if (arguments is ["gateway", ..])
+            DiagnosticSocket.Remove();
+        // etcd prints the error of a proxy twice.
         if (ProxyCommands.Has(arguments))
-            return await ProxyCommands.RunAsync(arguments);
-        if (SetupCommands.Has(arguments))
-            return await SetupCommands.RunAsync(arguments, RunAsync);
+            return await CommandTree.Create(RunAsync, errorEnding: static problem => problem).RunAsync(arguments, CommandConsole.OfProcess());
+        if (SetupCommands.Has(arguments) || arguments is ["help" or "version" or CheckCommand.Name, ..])
+            return await CommandTree.Create(RunForSetupAsync).RunAsync(arguments, CommandConsole.OfProcess());
         return await RunMemberAsync(arguments, static (options, _) => options);
     }
 
     /// <summary>Runs a member with these flags.</summary>
     /// <param name="arguments">The flags.</param>
     /// <param name="complete">Adds what no flag says.</param>
-    public static async Task<int> RunMemberAsync(string[] arguments, Func<TenetOptions, ILog, TenetOptions> complete)
+    /// <param name="greets">False if the caller tells a person where the member is.</param>
+    public static async Task<int> RunMemberAsync(string[] arguments, Func<TenetOptions, ILog, TenetOptions> complete, bool greets = true)
     {
         FlagValues flags = new();
         ParsedArguments parsed = FlagParser.Parse(arguments, flags);
         if (parsed.Problem is not null)
         {
             Console.Error.WriteLine(parsed.Problem);
-            Console.Error.WriteLine(HelpText.Usage);
+            Console.Error.WriteLine(UsageText.Usage(CommandTree.Create(RunAsync).Root));
             return WrongUsage;
         }
 
         if (flags.IsGiven("help") && flags.Switch("help"))
         {
-            Console.Error.WriteLine(HelpText.Usage);
+            Console.Error.WriteLine(UsageText.Described(CommandTree.Create(RunAsync).Root));
             Console.Out.WriteLine(HelpText.Flags());
             return Done;
         }
 
         if (parsed.Rest.Count == 0 && flags.Switch("version"))
         {
-            PrintVersion();
+            Console.Out.WriteLine(HelpText.Version());
             return Done;
         }
 
@@ -75,7 +79,8 @@ internal static class Launcher
         using (log)
         using (options.AuditLog)
         {
-            Task<int> Run(CancellationToken stop) => MemberProcess.RunAsync(complete(options, log), tracing, log, stop);
+            Action<string> greet = greets ? log.ShowAtTerminal : static _ => { };
+            Task<int> Run(CancellationToken stop) => MemberProcess.RunAsync(complete(options, log), tracing, log, greet, stop);
             return WindowsService.IsAsked ? await WindowsService.RunAsync(Run) : await Run(CancellationToken.None);
         }
     }
@@ -89,6 +94,8 @@ internal static class Launcher
         flags = parsed.Problem is null ? Complete(flags, parsed.Rest, Variables(), log) : throw new FlagsRefusedException(parsed.Problem);
         return WithMachine(Configuration.Options(flags), flags, log);
     }
+
+    private static Task<int> RunForSetupAsync(string[] arguments) => RunMemberAsync(arguments, static (options, _) => options, greets: false);
 
     /// <summary>
     /// Reads the configuration file or the environment variables, opens the log and checks the flags. Returns null after errors were
@@ -156,14 +163,4 @@ internal static class Launcher
     private static Dictionary<string, string> Variables() => Environment.GetEnvironmentVariables()
         .Cast<DictionaryEntry>()
         .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? "", StringComparer.Ordinal);
-
-    private static void PrintVersion()
-    {
-        Console.Out.WriteLine($"etcd Version: {MemberOptions.ServerVersion}");
-        Console.Out.WriteLine($"Git SHA: {ProductVersion.Commit}");
-        Console.Out.WriteLine($"Tenet on {RuntimeInformation.FrameworkDescription}");
-        Console.Out.WriteLine($"OS/Arch: {(OperatingSystem.IsLinux() ? "linux" : RuntimeInformation.OSDescription)}/{RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant()}");
-        // Scripts find etcd's lines by their position, so this one comes last.
-        Console.Out.WriteLine($"Tenet Version: {ProductVersion.Text}");
-    }
 }

@@ -19,7 +19,7 @@ internal static class MemberProcess
     /// <summary>The time in which a member that has failed may close its listeners, and flush its audit log and traces.</summary>
     private const uint CleanUpSecondsMax = 30;
 
-    public static async Task<int> RunAsync(TenetOptions options, TracingSettings? tracing, ILog log, CancellationToken stop)
+    public static async Task<int> RunAsync(TenetOptions options, TracingSettings? tracing, ILog log, Action<string> greet, CancellationToken stop)
     {
         using ITimer? resizing = HeapLimit.Enforce(options.Member.MemoryLimit, log);
         using TracerProvider? spans = Tracing.Start(tracing, log);
@@ -38,7 +38,7 @@ internal static class MemberProcess
         Task<Verdict> ended = keeper?.Ended ?? new TaskCompletionSource<Verdict>().Task;
         int code;
         await using (keeper)
-            code = ended.IsCompleted ? Failed : await ServeAsync(options, signals, ended, log);
+            code = ended.IsCompleted ? Failed : await ServeAsync(options, signals, ended, log, greet);
         return ended.IsCompleted ? Report(await ended, options, log) : code;
     }
 
@@ -69,7 +69,7 @@ internal static class MemberProcess
         return Failed;
     }
 
-    private static async Task<int> ServeAsync(TenetOptions options, StopSignals signals, Task ended, ILog log)
+    private static async Task<int> ServeAsync(TenetOptions options, StopSignals signals, Task ended, ILog log, Action<string> greet)
     {
         using CancellationTokenSource starting = new();
         Task<TenetMember> start = TenetMember.StartAsync(options, log, starting.Token);
@@ -100,6 +100,7 @@ internal static class MemberProcess
         await using (member)
         {
             ReadyNotification.Send(log);
+            greet(Greeting.Of(options, member.Urls));
             using Watchdog? watchdog = Watchdog.Start(Environment.GetEnvironmentVariable, () => member.IsAlive, log);
             Task first = await Task.WhenAny(signals.Received, member.Failure, ended);
             if (first == ended)

@@ -11,9 +11,20 @@ internal static class CommandTree
     /// <param name="records">Finds the endpoints of a cluster in DNS; null for the system's DNS servers.</param>
     public static CommandProgram Create(SrvRecords? records = null)
     {
-        Command root = new(Name, "A simple command line client for etcd3.")
+        Command root = new(Name, "Works with a running cluster of Tenet or etcd")
         {
-            Groups = [CommandGroups.KeyValue, CommandGroups.Cluster, CommandGroups.Concurrency, CommandGroups.Authentication, CommandGroups.Utility],
+            Description = $"""
+                {Product.About}
+
+                tenetctl works with a running cluster of Tenet or etcd. It has the commands of etcdctl, and adds history, undo, backups and more.
+                """,
+            Example = """
+                tenetctl put /app/name shop
+                tenetctl get /app/ --prefix
+                tenetctl history /app/
+                tenetctl status
+                """,
+            Groups = CommandGroups.All,
         };
         root.Help.IsHidden = true;
         GlobalFlags globals = new(root.PersistentFlags, () => records ?? SrvRecords.OfSystem());

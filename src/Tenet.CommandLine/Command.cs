@@ -31,7 +31,7 @@ public sealed class Command
     /// <summary>Several lines that the command's own help shows instead of the summary.</summary>
     public string Description { get; init; } = "";
 
-    /// <summary>Examples for the help.</summary>
+    /// <summary>Command lines for the help, which indents them. A group without any shows the first of each sub-command.</summary>
     public string Example { get; init; } = "";
 
     /// <summary>The heading under which the parent's help lists the command; one of the parent's <see cref="Groups"/>.</summary>

@@ -160,7 +160,7 @@ public sealed class ConfigurationFileTests : IDisposable
     [InlineData("heartbeat-interval: '100'", "heartbeat-interval must be a whole number, without quotes")]
     [InlineData("heartbeat-interval: -1", "invalid value \"-1\" for heartbeat-interval: parse error")]
     [InlineData("pre-vote: 'true'", "pre-vote must be true or false, without quotes")]
-    [InlineData("backup-retention: 7d", "line 1: backup-retention must be a duration such as 500ms, 10s, 5m or 168h")]
+    [InlineData("backup-retention: 7w", "line 1: backup-retention must be a duration such as 500ms, 10s, 5m, 12h or 30d")]
     [InlineData("backup-retention: '168'", "backup-retention must be a duration")]
     [InlineData("log-outputs: {a: b}", "log-outputs must be a list")]
     [InlineData("name: [a]", "name must be a single text")]

@@ -1,4 +1,3 @@
-using Tenet.App.Proxies;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Hosting.Settings;
@@ -21,10 +20,8 @@ public sealed class CommandPageTests
         page.Add("## Feature gates").Add($"The values of `--feature-gates`, with their defaults:\n\n```text\n{FeatureGates.Help()}```");
         IEnumerable<MemberFlag> others = FlagTable.All.Except(FlagTable.Groups.SelectMany(static group => group.Flags));
         page.Add("## Flags of older versions of etcd").Table(["flag", "meaning"], others.Select(static flag => (string[])[Code($"--{flag.Name}"), Standing(flag)]));
-        foreach (Command setup in App.Setup.SetupCommands.Create(App.Launcher.RunAsync).Commands)
-            Describe(page, setup);
-        foreach (Command proxy in ProxyCommands.Create().Commands)
-            Describe(page, proxy);
+        foreach (Command command in App.CommandTree.Create(App.Launcher.RunAsync).Root.Commands)
+            Describe(page, command);
         page.AssertIsStoredAs("tenet");
     }
 

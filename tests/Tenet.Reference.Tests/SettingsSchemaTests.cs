@@ -9,7 +9,7 @@ namespace Tenet.Reference.Tests;
 /// <summary>Generates the JSON schema for appsettings.json. Like the host, it allows unknown keys.</summary>
 public sealed class SettingsSchemaTests
 {
-    private const string Time = @"[-+]?(([0-9]*\.?[0-9]+(ns|us|µs|ms|s|m|h))+|([0-9]+\.)?[0-9]+(:[0-9]+){1,3}(\.[0-9]+)?)";
+    private const string Time = @"[-+]?(([0-9]*\.?[0-9]+(ns|us|µs|ms|s|m|h|d))+|([0-9]+\.)?[0-9]+(:[0-9]+){1,3}(\.[0-9]+)?)";
 
     private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 

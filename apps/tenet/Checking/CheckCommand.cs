@@ -13,12 +13,27 @@ internal static partial class CheckCommand
     private const int Blocked = 7;
     private const int CannotTell = 8;
 
+    private const string Files = "Each is a systemd unit, an environment file, a Kubernetes manifest, a configuration file, or /proc/<pid> of a running etcd.";
+
+    public static Command Create() => new($"{Name} <file>...", "Says whether Tenet takes the settings of an etcd. Nothing is started")
+    {
+        Group = CommandGroups.Migration,
+        Description = $"""
+            Says whether Tenet takes the settings in these files. Nothing is started.
+            {Files}
+
+            The exit code is 0 if it takes them, {Blocked} if something stands in the way, and {CannotTell} if it cannot tell.
+            """,
+        Example = $"tenet {Name} /lib/systemd/system/etcd.service",
+        Run = static invocation => Task.FromResult(Run([.. invocation.Arguments], Console.Out)),
+    };
+
     public static int Run(string[] paths, TextWriter output)
     {
         if (paths.Length == 0 || paths.Any(static path => path is "" or ['-', ..]))
         {
-            output.WriteLine($"Usage: tenet {Name} <file>...\nEach is a systemd unit, an environment file, a Kubernetes manifest, a configuration file, or /proc/<pid> of a running etcd.");
-            return paths is ["-h" or "--help"] ? ExitCode.Success : WrongUsage;
+            output.WriteLine($"Usage: tenet {Name} <file>...\n{Files}");
+            return WrongUsage;
         }
 
         Remarks[] all = [.. paths.Select(Check)];

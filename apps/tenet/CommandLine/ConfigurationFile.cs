@@ -1,4 +1,3 @@
-using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Hosting.Settings;
 using YamlDotNet.Core;
@@ -118,6 +117,7 @@ internal sealed class ConfigurationFile
             FlagKind.Switch => (node as YamlScalar)?.Switch ?? throw Wrong(node, $"{name} must be true or false, without quotes"),
             FlagKind.Integer or FlagKind.Unsigned => (node as YamlScalar)?.Number ?? throw Wrong(node, $"{name} must be a whole number, without quotes"),
             FlagKind.Duration => Duration(node, name),
+            FlagKind.Text when key.Flag.Unit is not null && node is YamlScalar time => DurationText.WithoutDays(time.Value),
             // A number or boolean is accepted as text: 0123 can be a name.
             _ => (node as YamlScalar)?.Value ?? throw Wrong(node, $"{name} must be a single text, as for the flag (put JSON in single quotes, and commas between items)"),
         };
@@ -152,8 +152,8 @@ internal sealed class ConfigurationFile
     private string Duration(YamlNode node, string name) => node switch
     {
         YamlScalar { Number: { } number } => Nanoseconds(node, name, number),
-        YamlScalar text when GoDurationReader.TryParse(text.Value, out _, out _) => text.Value,
-        _ => throw Wrong(node, $"{name} must be a duration such as 500ms, 10s, 5m or 168h, or a whole number of nanoseconds without quotes"),
+        YamlScalar text when DurationText.TryParse(text.Value, out _, out _) => DurationText.WithoutDays(text.Value),
+        _ => throw Wrong(node, $"{name} must be a duration such as 500ms, 10s, 5m, 12h or 30d, or a whole number of nanoseconds without quotes"),
     };
 
     private string Nanoseconds(YamlNode node, string name, string number)

@@ -1,49 +1,21 @@
+using System.Runtime.InteropServices;
 using System.Text;
+using Tenet.Foundation;
 using Tenet.Hosting.Settings;
+using Tenet.Server;
 
 namespace Tenet.App.CommandLine;
 
-/// <summary>The texts that <c>--help</c> and a wrong flag print.</summary>
+/// <summary>The texts that <c>--help</c> and <c>--version</c> print.</summary>
 internal static class HelpText
 {
-    public const string Usage = """
-        Usage:
-
-          tenet [flags]
-            Start a member. The flags are etcd's: -name x, --name x, --name=x; switches as --flag or --flag=false.
-
-          tenet --config-file <path>
-            Start a member that is configured by a file, YAML or JSON. All other flags and environment variables are ignored.
-
-          tenet init [flags]
-            Found a cluster with TLS and users on this machine, and print the token for the others.
-
-          tenet join <token> [flags]
-            Make this machine a member of that cluster.
-
-          tenet take-over [flags]
-            Make the standby on this machine a cluster, after the loss of the main site.
-
-          tenet reset [flags]
-            Delete the keys, the configuration and the data of a machine that is no member any more.
-
-          tenet grpc-proxy start [flags]
-            Run the gRPC proxy.
-
-          tenet gateway start [flags]
-            Run the TCP gateway.
-
-          tenet check-settings <file>...
-            Check the settings in a systemd unit, an environment file, a Kubernetes manifest or a configuration file. Nothing is started.
-
-          tenet --version
-            Show the version.
-
-          tenet -h | --help
-            Show all flags.
-
-        Each flag a-b can also be given as the environment variable ETCD_A_B, but not both ways at once.
-
+    /// <summary>Scripts find etcd's lines by their position, so Tenet's version comes last.</summary>
+    public static string Version() => $"""
+        etcd Version: {MemberOptions.ServerVersion}
+        Git SHA: {ProductVersion.Commit}
+        Tenet on {RuntimeInformation.FrameworkDescription}
+        OS/Arch: {(OperatingSystem.IsLinux() ? "linux" : RuntimeInformation.OSDescription)}/{RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant()}
+        Tenet Version: {ProductVersion.Text}
         """;
 
     /// <summary>Formats all flags by group, each with its default and description.</summary>

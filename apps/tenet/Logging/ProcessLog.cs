@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Tenet.Foundation.Logging;
 
 namespace Tenet.App.Logging;
@@ -43,6 +44,16 @@ internal sealed class ProcessLog : ILog, IDisposable
                 LogLine.Write(_line, format, now, level, logger, caller ?? "", message, fields);
                 TryWrite(output, _line.WrittenSpan);
             }
+        }
+    }
+
+    /// <summary>Writes a text between the lines, only where a person reads them.</summary>
+    public void ShowAtTerminal(string text)
+    {
+        lock (_lock)
+        {
+            if (_outputs.FirstOrDefault(static each => each.Format == LogFormat.Terminal).Output is { } terminal)
+                TryWrite(terminal, Encoding.UTF8.GetBytes(text));
         }
     }
 

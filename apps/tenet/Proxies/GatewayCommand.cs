@@ -33,9 +33,15 @@ internal sealed class GatewayCommand
 
     public static Command Create()
     {
-        Command start = new("start", "start the gateway");
+        Command start = new("start", "start the gateway")
+        {
+            Example = "tenet gateway start --endpoints 10.0.0.1:2379,10.0.0.2:2379",
+        };
         start.Run = new GatewayCommand(start.Flags).RunAsync;
-        return new Command("gateway <subcommand>", "gateway related command").Add(start);
+        return new Command("gateway <subcommand>", "Forwards TCP connections to the members")
+        {
+            Group = CommandGroups.Proxies,
+        }.Add(start);
     }
 
     private async Task<int> RunAsync(Invocation invocation)

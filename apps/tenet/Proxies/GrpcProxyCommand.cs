@@ -110,9 +110,15 @@ internal sealed class GrpcProxyCommand
 
     public static Command Create()
     {
-        Command start = new("start", "start the grpc proxy");
+        Command start = new("start", "start the grpc proxy")
+        {
+            Example = "tenet grpc-proxy start --endpoints 10.0.0.1:2379,10.0.0.2:2379",
+        };
         start.Run = new GrpcProxyCommand(start.Flags).RunAsync;
-        return new Command("grpc-proxy <subcommand>", "grpc-proxy related command").Add(start);
+        return new Command("grpc-proxy <subcommand>", "Serves many clients over few connections to the members")
+        {
+            Group = CommandGroups.Proxies,
+        }.Add(start);
     }
 
     private async Task<int> RunAsync(Invocation invocation)

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Tenet.CommandLine;
+using Tenet.Foundation.Text;
 using Tenet.Hosting.Settings;
 using Tenet.Server.Features.Pki;
 using FlagKind = Tenet.Hosting.Settings.FlagKind;
@@ -42,6 +43,9 @@ internal static class ConfigurationWriter
     public static string ValueOf(string name, string value)
     {
         Hosting.Settings.Flag flag = FlagTable.Find(name)!;
+        // An older version must be able to read the file.
+        if (flag.Kind == FlagKind.Duration || flag is { Kind: FlagKind.Text, Unit: not null })
+            value = DurationText.WithoutDays(value);
         if (new FlagValues().Set(flag, value) is { } problem)
             throw new CommandException(ExitCode.BadArguments, $"invalid value {Quoted(value)} for --{name}: {problem}");
         return flag.Kind is FlagKind.Switch or FlagKind.Integer or FlagKind.Unsigned ? value : Quoted(value);

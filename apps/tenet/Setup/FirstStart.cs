@@ -38,11 +38,11 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         if (!flags.Starts)
         {
             string start = installation.Service is null ? "'tenet --config-file' and that file" : $"'systemctl {(SystemdService.IsOutdated ? "restart" : "start")} tenet'";
-            Print($"{member.Name} is set up. {settings}\nStart it with {start}.\n{more}");
+            Print($"{member.Name} is set up. {settings}\nStart it with {start}. 'tenetctl console' then shows it in a browser.\n{more}");
             return ExitCode.Success;
         }
 
-        string serves = $"{member.Name} serves at {member.AdvertiseClientUrls[0]}. {settings}\n";
+        string serves = $"{member.Name} serves at {member.AdvertiseClientUrls[0]}. {settings}\nFor the console in a browser, run 'tenetctl console'.\n";
         if (installation.Service is null && await HasItsPlaceAsync())
         {
             Print($"{member.Name} runs already. {settings}\n{more}");

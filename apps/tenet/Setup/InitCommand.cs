@@ -39,6 +39,8 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
 
                 {SetupFlags.MoreFlags} Machines that join take them over.
                 """,
+            Example = "tenet init --backup-url file:///mnt/backup --backup-retention 30d\ntenet init --restore latest --backup-url file:///mnt/backup --backup-key-file backup.keys",
+            Group = CommandGroups.Machines,
             CheckArguments = static arguments => arguments.Count > 0 ? "init takes no arguments" : null,
         };
         command.Run = new InitCommand(command.Flags, runMember).RunAsync;

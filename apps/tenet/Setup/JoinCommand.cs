@@ -35,6 +35,8 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
 
                 {SetupFlags.MoreFlags}
                 """,
+            Example = "tenet join \"$TOKEN\"\ntenet join \"$TOKEN\" --name n2 --host n2.example.com",
+            Group = CommandGroups.Machines,
         };
         command.Run = new JoinCommand(command.Flags, runMember).RunAsync;
         return command;

@@ -22,6 +22,8 @@ internal sealed class ResetCommand(FlagSet flags)
                 It is for a machine that was removed, superseded or cloned, or that has held a drill. It refuses while the member serves, and does
                 not remove it from its cluster. The archive and log files stay. The command can be repeated.
                 """,
+            Example = "tenet reset --yes",
+            Group = CommandGroups.Machines,
             CheckArguments = static arguments => arguments.Count > 0 ? "reset takes no arguments" : null,
         };
         command.Run = new ResetCommand(command.Flags).RunAsync;

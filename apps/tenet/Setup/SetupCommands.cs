@@ -14,12 +14,8 @@ internal static class SetupCommands
 {
     public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join" or "take-over" or "reset", ..];
 
-    public static Command Create(MemberRunner runMember) =>
-        new Command("tenet", "a member of a Tenet or etcd cluster")
-            .Add(Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)), Guarded(TakeOverCommand.Create(runMember), needsTls: false), Guarded(ResetCommand.Create()));
-
-    public static Task<int> RunAsync(IReadOnlyList<string> arguments, MemberRunner runMember) =>
-        new CommandProgram(Create(runMember)).RunAsync(arguments, CommandConsole.OfProcess());
+    public static Command[] Create(MemberRunner runMember) =>
+        [Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)), Guarded(TakeOverCommand.Create(runMember), needsTls: false), Guarded(ResetCommand.Create())];
 
     private static Command Guarded(Command command, bool needsTls = true)
     {

@@ -23,6 +23,8 @@ internal sealed class TakeOverCommand(FlagSet flags, MemberRunner runMember)
                 After tenet join it needs no flags, and restarts tenet.service. Otherwise stop the standby, and give its flags or its
                 --config-file after two dashes, or its ETCD_ variables.
                 """,
+            Example = "tenet take-over",
+            Group = CommandGroups.Machines,
         };
         command.Run = new TakeOverCommand(command.Flags, runMember).RunAsync;
         return command;

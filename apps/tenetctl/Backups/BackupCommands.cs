@@ -1,6 +1,5 @@
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
 
 namespace Tenet.Ctl.Backups;
@@ -15,7 +14,7 @@ internal static class BackupCommands
 
     public static Command Create(GlobalFlags globals) => new Command("backup <subcommand>", "Checks the continuous archive, or adds a copy to it")
     {
-        Group = CommandGroups.Cluster,
+        Group = CommandGroups.Copies,
         Description = "Checks the archive that members write with --backup-url, or adds a copy to it. `tenetutl backup` reads and restores it.",
     }.Add(Status(globals), Now(globals));
 
@@ -28,6 +27,7 @@ internal static class BackupCommands
 
             {Search}
             """,
+        Example = "tenetctl backup status",
         Run = invocation => RunAsync(globals, invocation, static async (session, calls) =>
         {
             ArchiveSurvey survey = await WriterSearch.RunAsync(session, calls);
@@ -50,6 +50,7 @@ internal static class BackupCommands
 
             {Search}
             """,
+        Example = "tenetctl backup now",
         Run = invocation => RunAsync(globals, invocation, async (session, calls) =>
         {
             session.Display.Show(await CopyOnDemand.RunAsync(session, calls, globals.CommandTimeout.IsGiven ? session.Bounded : new()));
@@ -63,8 +64,7 @@ internal static class BackupCommands
             throw new CommandException(ExitCode.BadArguments, $"backup {invocation.Command.Name} command takes no arguments");
         await using Session session = await Session.OpenAsync(globals, invocation);
         // Checked first, so that no copy is made for nothing.
-        if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Json))
-            throw OutputFormats.Unsupported(session.Display.Format);
+        session.Display.RequireOwnFormat();
         return await run(session, globals.Debug.Value ? invocation : UsageErrors.WithoutWarnings(invocation, invocation.Cancellation));
     }
 }

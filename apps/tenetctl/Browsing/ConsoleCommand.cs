@@ -20,7 +20,8 @@ internal static class ConsoleCommand
             Description = "Serves a web page on this machine that shows keys, their history, and the cluster, until it is interrupted. It works with etcd too. "
                 + "The page has the rights of --user, or of the certificate's common name. Without them, it asks for a name and password. "
                 + "The address that the command prints contains a secret, and nothing is answered without it.",
-            Group = CommandGroups.Utility,
+            Group = CommandGroups.Health,
+            Example = "tenetctl console\ntenetctl console --write --port 9000",
         };
         Flag<long> port = command.Flags.Integer("port", 8379, "port of the page on the loopback address; 0 takes a free one");
         Flag<bool> write = command.Flags.Switch("write", false, "let the page change keys and the cluster");

@@ -16,12 +16,11 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
 {
     private bool IsJson => session.Display.Format == OutputFormat.Json;
 
-    /// <summary>Refuses other formats than simple and JSON. A command calls it before it reads much.</summary>
+    /// <summary>Refuses other formats than text and JSON. A command calls it before it reads much.</summary>
     /// <exception cref="CommandException">The format is another one.</exception>
     public static void CheckFormat(Session session)
     {
-        if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Json))
-            throw OutputFormats.Unsupported(session.Display.Format);
+        session.Display.RequireOwnFormat();
     }
 
     /// <summary>Returns if all keys of the plan are as planned, or after a dry run.</summary>

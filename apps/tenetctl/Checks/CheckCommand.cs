@@ -6,10 +6,9 @@ namespace Tenet.Ctl.Checks;
 internal static class CheckCommand
 {
     public static Command Create(GlobalFlags globals) =>
-        new Command("check <subcommand>", $"commands for checking properties of the etcd cluster. Use `{CommandTree.Name} check --help` to see subcommands")
+        new Command("check <subcommand>", "Measures the cluster under a test load")
         {
-            Group = CommandGroups.Utility,
-            Description = "commands for checking properties of the etcd cluster",
+            Group = CommandGroups.Health,
         }.Add(
             CheckPerformanceCommand.Create(globals),
             CheckDataScaleCommand.Create(globals));

@@ -17,6 +17,7 @@ internal static class CheckDataScaleCommand
         Command command = new("datascale [options]", "Check the memory usage of holding data for different workloads on a given server endpoint.")
         {
             Description = "If no endpoint is provided, localhost will be used. If multiple endpoints are provided, first endpoint will be used.",
+            Example = "tenetctl check datascale --load s",
         };
         CheckFlags flags = new(command.Flags, "datascale", "/etcdctl-check-datascale/");
         command.Run = async invocation =>

@@ -20,7 +20,10 @@ internal static class CheckPerformanceCommand
 
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("perf [options]", "Check the performance of the etcd cluster");
+        Command command = new("perf [options]", "Check the performance of the etcd cluster")
+        {
+            Example = "tenetctl check perf --load s",
+        };
         CheckFlags flags = new(command.Flags, "performance", "/etcdctl-check-perf/");
         command.Run = async invocation =>
         {

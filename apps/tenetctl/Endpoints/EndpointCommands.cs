@@ -18,10 +18,9 @@ internal static class EndpointCommands
 
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("endpoint <subcommand>", "Endpoint related commands. Use `tenetctl endpoint --help` to see subcommands")
+        Command command = new("endpoint <subcommand>", "Shows the health, status or hash of single members")
         {
-            Group = CommandGroups.Cluster,
-            Description = "Endpoint related commands",
+            Group = CommandGroups.Health,
         };
         ClusterEndpoints endpoints = new(command.PersistentFlags);
         return command.Add(Health(globals, endpoints), Status(globals, endpoints), HashKV(globals, endpoints));
@@ -29,6 +28,7 @@ internal static class EndpointCommands
 
     private static Command Health(GlobalFlags globals, ClusterEndpoints endpoints) => new("health", "Checks the healthiness of endpoints specified in `--endpoints` flag")
     {
+        Example = "tenetctl endpoint health --cluster",
         Run = async invocation =>
         {
             await using Session session = await Session.OpenAsync(globals, invocation);
@@ -48,6 +48,7 @@ internal static class EndpointCommands
             percentage not in use, quota, is leader, is learner, raft term, raft index, raft applied index, errors, downgrade target version,
             and whether a downgrade is under way.
             """,
+        Example = "tenetctl endpoint status --cluster -w table",
         Run = async invocation =>
         {
             await using Session session = await Session.OpenAsync(globals, invocation);
@@ -60,7 +61,10 @@ internal static class EndpointCommands
 
     private static Command HashKV(GlobalFlags globals, ClusterEndpoints endpoints)
     {
-        Command command = new("hashkv", "Prints the KV history hash for each endpoint in --endpoints");
+        Command command = new("hashkv", "Prints the KV history hash for each endpoint in --endpoints")
+        {
+            Example = "tenetctl endpoint hashkv --cluster -w table",
+        };
         Flag<long> revision = command.PersistentFlags.Integer("rev", 0, "maximum revision to hash (default: latest revision)");
         command.Run = async invocation =>
         {

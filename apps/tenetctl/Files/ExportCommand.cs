@@ -36,7 +36,7 @@ internal sealed class ExportCommand
     {
         Command command = new("export [options] [prefix]", "Writes keys and their values to a JSON or YAML file")
         {
-            Group = CommandGroups.KeyValue,
+            Group = CommandGroups.Copies,
             Description = """
                 Writes all keys with a prefix and their values as JSON or YAML, as they were at one revision. Without a prefix it writes all keys.
 

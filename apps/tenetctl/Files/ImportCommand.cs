@@ -36,9 +36,9 @@ internal sealed class ImportCommand
     {
         Command command = new("import [options] <file>", "Writes the keys of a JSON, YAML or .env file, after a preview")
         {
-            Group = CommandGroups.KeyValue,
+            Group = CommandGroups.Copies,
             Description = """
-                Writes the keys of a file: an export, a JSON or YAML mapping of keys to values, appsettings.json, a .env file, or the output of
+                Writes the keys of a file: an export, flat or nested JSON or YAML such as appsettings.json, a .env file, or the output of
                 `get -w json` or `consul kv export`. - is standard input.
 
                 It shows which keys are new, changed and equal, and asks. It overwrites nothing that changes after the preview, and deletes nothing.

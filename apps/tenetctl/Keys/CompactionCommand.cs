@@ -11,10 +11,11 @@ internal static class CompactionCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("compaction [options] <revision>", "Compacts the event history in etcd")
+        Command command = new("compaction [options] <revision>", "Removes the history before a revision")
         {
-            Group = CommandGroups.KeyValue,
+            Group = CommandGroups.Space,
             Description = "Compacts the event history in etcd. The revision `now` stands for the current one. With it, the default of --command-timeout is 5m.",
+            Example = "tenetctl compaction 4711",
         };
         Flag<bool> physical = command.Flags.Switch("physical", false, "'true' to wait for compaction to physically remove all old revisions");
         command.Run = async invocation =>

@@ -25,6 +25,7 @@ internal static class DeleteCommand
                 If the member has no space to record a part, --in-parts compacts the history of all keys at the current revision, and says so.
                 After that, only a backup can undo earlier changes.
                 """,
+            Example = "tenetctl del /app/name\ntenetctl del /jobs/done/ --prefix",
         };
         DeleteFlags flags = new(command.Flags);
         Flag<bool> inParts = command.Flags.Switch("in-parts", false, "delete in parts that fit the member, not atomically; compacts the history if the member needs that");

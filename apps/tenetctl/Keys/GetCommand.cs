@@ -15,7 +15,11 @@ internal static class GetCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("get [options] <key> [range_end]", "Gets the key or a range of keys") { Group = CommandGroups.KeyValue };
+        Command command = new("get [options] <key> [range_end]", "Gets the key or a range of keys")
+        {
+            Group = CommandGroups.KeyValue,
+            Example = "tenetctl get /app/name\ntenetctl get /app/ --prefix --keys-only\ntenetctl get /app/name --at 10m",
+        };
         GetFlags flags = new(command.Flags);
         Flag<string> at = command.Flags.Text("at", "", "Get the keys as they were at a time, such as 10m or 2026-12-24T18:00:00Z");
         command.Run = async invocation =>

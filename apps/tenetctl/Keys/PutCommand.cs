@@ -28,6 +28,7 @@ internal static class PutCommand
 
                   $ put <key> < file
                 """,
+            Example = "tenetctl put /app/name shop\ntenetctl put /app/logo < logo.png",
         };
         PutFlags flags = new(command.Flags);
         command.Run = async invocation =>

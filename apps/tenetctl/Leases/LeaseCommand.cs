@@ -6,10 +6,9 @@ namespace Tenet.Ctl.Leases;
 internal static class LeaseCommand
 {
     public static Command Create(GlobalFlags globals) =>
-        new Command("lease <subcommand>", $"Lease related commands. Use `{CommandTree.Name} lease --help` to see subcommands")
+        new Command("lease <subcommand>", "Manages leases, which delete their keys when they expire")
         {
             Group = CommandGroups.KeyValue,
-            Description = "Lease related commands",
         }.Add(
             LeaseGrantCommand.Create(globals),
             LeaseRevokeCommand.Create(globals),

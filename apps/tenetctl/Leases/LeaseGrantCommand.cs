@@ -10,6 +10,7 @@ internal static class LeaseGrantCommand
 {
     public static Command Create(GlobalFlags globals) => new("grant <ttl>", "Creates leases")
     {
+        Example = "tenetctl lease grant 60",
         Run = async invocation =>
         {
             if (invocation.Arguments.Count != 1)

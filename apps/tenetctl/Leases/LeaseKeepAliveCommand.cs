@@ -14,7 +14,10 @@ internal static class LeaseKeepAliveCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("keep-alive [options] <leaseID>", "Keeps leases alive (renew)");
+        Command command = new("keep-alive [options] <leaseID>", "Keeps leases alive (renew)")
+        {
+            Example = "tenetctl lease keep-alive 694d77aa9e38260f",
+        };
         Flag<bool> once = command.Flags.Switch("once", false, "Resets the keep-alive time to its original value and exits immediately");
         command.Run = async invocation =>
         {

@@ -10,6 +10,7 @@ internal static class LeaseListCommand
 {
     public static Command Create(GlobalFlags globals) => new("list", "List all active leases")
     {
+        Example = "tenetctl lease list",
         Run = async invocation =>
         {
             await using Session session = await Session.OpenAsync(globals, invocation);

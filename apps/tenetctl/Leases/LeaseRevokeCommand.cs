@@ -21,6 +21,7 @@ internal static class LeaseRevokeCommand
                 puts and locks with that lease fail until it gets a new one. Each lease is checked just before its revocation, and a key that is
                 attached between the two is deleted. --command-timeout applies to each call, and its default is 5m once the cluster has answered.
                 """,
+            Example = "tenetctl lease revoke 694d77aa9e38260f",
         };
         Flag<bool> unused = command.Flags.Switch("unused", false, "revoke all leases that have no keys, instead of one by its ID");
         command.Run = async invocation => unused.Value ? await RevokeUnusedAsync(globals, invocation) : await RevokeOneAsync(globals, invocation);

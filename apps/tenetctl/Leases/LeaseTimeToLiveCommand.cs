@@ -11,7 +11,10 @@ internal static class LeaseTimeToLiveCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("timetolive <leaseID> [options]", "Get lease information");
+        Command command = new("timetolive <leaseID> [options]", "Get lease information")
+        {
+            Example = "tenetctl lease timetolive 694d77aa9e38260f --keys",
+        };
         Flag<bool> keys = command.Flags.Switch("keys", false, "Get keys attached to this lease");
         command.Run = async invocation =>
         {

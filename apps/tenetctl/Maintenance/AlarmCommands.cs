@@ -9,14 +9,14 @@ namespace Tenet.Ctl.Maintenance;
 /// <summary><c>alarm</c> and its sub-commands.</summary>
 internal static class AlarmCommands
 {
-    public static Command Create(GlobalFlags globals) => new Command("alarm <subcommand>", "Alarm related commands. Use `tenetctl alarm --help` to see subcommands")
+    public static Command Create(GlobalFlags globals) => new Command("alarm <subcommand>", "Lists and clears alarms")
     {
-        Group = CommandGroups.Cluster,
-        Description = "Alarm related commands",
+        Group = CommandGroups.Health,
     }.Add(Disarm(globals), List(globals));
 
     private static Command Disarm(GlobalFlags globals) => new("disarm", "Disarms all alarms")
     {
+        Example = "tenetctl alarm disarm",
         Run = async invocation =>
         {
             RefuseArguments(invocation, "alarm disarm command accepts no arguments");
@@ -37,6 +37,7 @@ internal static class AlarmCommands
 
     private static Command List(GlobalFlags globals) => new("list", "Lists all alarms")
     {
+        Example = "tenetctl alarm list",
         Run = async invocation =>
         {
             RefuseArguments(invocation, "alarm list command accepts no arguments");

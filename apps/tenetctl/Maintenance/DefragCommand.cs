@@ -16,7 +16,11 @@ internal static class DefragCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("defrag", "Defragments the storage of the etcd members with given endpoints") { Group = CommandGroups.Cluster };
+        Command command = new("defrag", "Gives the free space in the databases of members back to their disks")
+        {
+            Group = CommandGroups.Space,
+            Example = "tenetctl defrag --cluster",
+        };
         ClusterEndpoints endpoints = new(command.PersistentFlags);
         Flag<string> directory = command.Flags.Text("data-dir", "", "Optional. If present, defragments a data directory not in use by etcd.");
         command.Run = async invocation =>

@@ -10,10 +10,9 @@ namespace Tenet.Ctl.Maintenance;
 /// <summary><c>downgrade</c> and its sub-commands.</summary>
 internal static class DowngradeCommands
 {
-    public static Command Create(GlobalFlags globals) => new Command("downgrade <TARGET_VERSION>", "Downgrade related commands. Use `tenetctl downgrade --help` to see subcommands")
+    public static Command Create(GlobalFlags globals) => new Command("downgrade <TARGET_VERSION>", "Lowers the cluster version")
     {
         Group = CommandGroups.Cluster,
-        Description = "Downgrade related commands",
     }.Add(
         Make(globals, "validate <TARGET_VERSION>", "Validate downgrade capability before starting downgrade", DowngradeAction.Validate, takesTarget: true),
         Make(globals, "enable <TARGET_VERSION>", "Start a downgrade action to cluster", DowngradeAction.Enable, takesTarget: true),
@@ -21,7 +20,7 @@ internal static class DowngradeCommands
 
     private static Command Make(GlobalFlags globals, string use, string summary, DowngradeAction action, bool takesTarget)
     {
-        Command command = new(use, summary);
+        Command command = new(use, summary) { Example = $"tenetctl downgrade {use.Replace("<TARGET_VERSION>", "3.5", StringComparison.Ordinal)}" };
         command.Run = async invocation =>
         {
             DowngradeRequest request = new() { Action = action, Version = takesTarget ? Target(invocation.Arguments) : "" };

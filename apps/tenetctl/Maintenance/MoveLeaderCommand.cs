@@ -9,15 +9,16 @@ namespace Tenet.Ctl.Maintenance;
 /// <summary><c>move-leader</c>: finds the leader first, because only it can transfer the leadership.</summary>
 internal static class MoveLeaderCommand
 {
-    public static Command Create(GlobalFlags globals) => new("move-leader <transferee-member-id>", "Transfers leadership to another etcd cluster member.")
+    public static Command Create(GlobalFlags globals) => new("move-leader <member>", "Makes another member the leader, given by its name or ID")
     {
         Group = CommandGroups.Cluster,
+        Example = "tenetctl move-leader n2",
         Run = async invocation =>
         {
             if (invocation.Arguments.Count != 1)
                 throw new CommandException(ExitCode.BadArguments, "move-leader command needs 1 argument");
-            ulong target = MemberIdentifier.TryParse(invocation.Arguments[0], out string problem) ?? throw new CommandException(ExitCode.BadArguments, problem);
             await using Session session = await Session.OpenAsync(globals, invocation);
+            ulong target = await new MemberIdentifier(invocation.Arguments[0]).ResolveAsync(session);
             foreach (string endpoint in globals.OtherEndpoints.Count > 0 ? await LeaderUrlsAsync(session) : session.Endpoints)
             {
                 await using Session one = session.At(endpoint, invocation);

@@ -8,13 +8,14 @@ namespace Tenet.Ctl.Maintenance;
 /// <summary><c>snapshot</c> and its sub-commands.</summary>
 internal static class SnapshotCommands
 {
-    public static Command Create(GlobalFlags globals) => new Command("snapshot <subcommand>", "Manages etcd node snapshots")
+    public static Command Create(GlobalFlags globals) => new Command("snapshot <subcommand>", "Saves the database of a member to a file")
     {
-        Group = CommandGroups.Cluster,
+        Group = CommandGroups.Copies,
     }.Add(Save(globals), Status(globals), Restore());
 
     private static Command Status(GlobalFlags globals) => new("status <filename>", "[deprecated] Gets backend snapshot status of a given file")
     {
+        Example = "tenetctl snapshot status backup.db -w table",
         Run = invocation =>
         {
             Deprecation.Warn(invocation, "snapshot status");
@@ -24,7 +25,7 @@ internal static class SnapshotCommands
 
     private static Command Restore()
     {
-        Command restore = RestoreCommand.Create(OsFileSystem.Instance);
+        Command restore = RestoreCommand.Create(OsFileSystem.Instance, CommandTree.Name);
         Func<Invocation, Task<int>> run = restore.Run!;
         restore.Run = invocation =>
         {

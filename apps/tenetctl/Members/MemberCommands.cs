@@ -10,15 +10,17 @@ namespace Tenet.Ctl.Members;
 /// <summary><c>member</c> and its sub-commands.</summary>
 internal static class MemberCommands
 {
-    public static Command Create(GlobalFlags globals) => new Command("member <subcommand>", "Membership related commands. Use `tenetctl member --help` to see subcommands")
+    public static Command Create(GlobalFlags globals) => new Command("member <subcommand>", "Lists, adds, replaces and removes members")
     {
         Group = CommandGroups.Cluster,
-        Description = "Membership related commands",
     }.Add(Add(globals), Remove(globals), Update(globals), List(globals), Promote(globals), MemberReplaceCommand.Create(globals));
 
     private static Command Add(GlobalFlags globals)
     {
-        Command command = new("add <memberName> [options]", "Adds a member into the cluster");
+        Command command = new("add <memberName> [options]", "Adds a member into the cluster")
+        {
+            Example = "tenetctl member add n4 --learner --peer-urls http://10.0.0.4:2380",
+        };
         Flag<string> peerUrls = command.Flags.Text("peer-urls", "", "comma separated peer URLs for the new member.");
         Flag<bool> learner = command.Flags.Switch("learner", false, "indicates if the new member is raft learner");
         command.Run = async invocation =>
@@ -33,12 +35,14 @@ internal static class MemberCommands
         return command;
     }
 
-    private static Command Remove(GlobalFlags globals) => new("remove <memberID>", "Removes a member from the cluster")
+    private static Command Remove(GlobalFlags globals) => new("remove <member>", "Removes a member, given by its name or ID")
     {
+        Example = "tenetctl member remove n3\ntenetctl member remove 8e9e05c52164694d",
         Run = async invocation =>
         {
-            ulong member = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
+            MemberIdentifier named = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
             await using Session session = await Session.OpenAsync(globals, invocation);
+            ulong member = await named.ResolveAsync(session);
             var unenforcing = await Pki.RevocationWarnings.ForeseeAsync(session, globals, user: "");
             MemberRemoveRequest request = new() { ID = member };
             bool isOnMachine = globals.KnownEndpoints.Count > 0;
@@ -65,15 +69,19 @@ internal static class MemberCommands
 
     private static Command Update(GlobalFlags globals)
     {
-        Command command = new("update <memberID> [options]", "Updates a member in the cluster");
+        Command command = new("update <member> [options]", "Changes the peer URLs of a member, given by its name or ID")
+        {
+            Example = "tenetctl member update n3 --peer-urls http://10.0.0.9:2380",
+        };
         Flag<string> peerUrls = command.Flags.Text("peer-urls", "", "comma separated peer URLs for the updated member.");
         command.Run = async invocation =>
         {
-            ulong member = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
-            MemberUpdateRequest request = new() { ID = member, PeerURLs = { PeerUrls.Parse(peerUrls.Value) } };
+            MemberIdentifier named = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
+            MemberUpdateRequest request = new() { PeerURLs = { PeerUrls.Parse(peerUrls.Value) } };
             await using Session session = await Session.OpenAsync(globals, invocation);
+            request.ID = await named.ResolveAsync(session);
             MemberUpdateResponse response = await session.CallAsync(ClusterMethods.MemberUpdate, request);
-            session.Display.Show(MemberReports.Updated(member, response, session.Display.IsHex));
+            session.Display.Show(MemberReports.Updated(request.ID, response, session.Display.IsHex));
             return ExitCode.Success;
         };
         return command;
@@ -89,6 +97,7 @@ internal static class MemberCommands
                 The simple format has a line for each member, with commas between ID, status, name, peer addresses, client addresses,
                 and whether it is a learner.
                 """,
+            Example = "tenetctl member list -w table",
         };
         Flag<string> consistency = command.Flags.Text("consistency", "l", "Linearizable(l) or Serializable(s)");
         command.Run = async invocation =>
@@ -102,13 +111,14 @@ internal static class MemberCommands
         return command;
     }
 
-    private static Command Promote(GlobalFlags globals) => new("promote <memberID>", "Promotes a non-voting member in the cluster")
+    private static Command Promote(GlobalFlags globals) => new("promote <member>", "Gives a vote to a learner, given by its name or ID")
     {
-        Description = "Makes a learner a voting member of the cluster.",
+        Example = "tenetctl member promote n4",
         Run = async invocation =>
         {
-            ulong member = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
+            MemberIdentifier named = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
             await using Session session = await Session.OpenAsync(globals, invocation);
+            ulong member = await named.ResolveAsync(session);
             MemberPromoteResponse response = await session.CallAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = member });
             session.Display.Show(MemberReports.Promoted(member, response, session.Display.IsHex));
             return ExitCode.Success;

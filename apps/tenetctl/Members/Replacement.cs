@@ -105,14 +105,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         }
     }
 
-    /// <summary>The old member among these: by its name, or else by its ID.</summary>
-    private Member? Find(IEnumerable<Member> members)
-    {
-        Member[] named = [.. members.Where(member => member.Name == old)];
-        if (named.Length > 1)
-            throw new CommandException(ExitCode.Error, $"{named.Length} members have the name {TerminalText.Safe(old)}. Use an ID: {string.Join(" or ", named.Select(static member => member.ID.ToString("x")))}");
-        return named.FirstOrDefault() ?? (MemberIdentifier.TryParse(old, out _) is { } id ? members.FirstOrDefault(member => member.ID == id) : null);
-    }
+    private Member? Find(IEnumerable<Member> members) => new MemberIdentifier(old).Find(members);
 
     private async Task<ClusterSurvey> FirstSurveyAsync()
     {

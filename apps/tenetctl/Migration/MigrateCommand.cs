@@ -1,7 +1,6 @@
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Output;
 
 namespace Tenet.Ctl.Migration;
 
@@ -36,8 +35,7 @@ internal static class MigrateCommand
             if (back.Value && invocation.Arguments.Count > 0)
                 throw new CommandException(ExitCode.BadArguments, "migrate --back takes no files: only etcd knows which settings it accepts");
             await using Session session = await Session.OpenAsync(globals, invocation);
-            if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Json))
-                throw OutputFormats.Unsupported(session.Display.Format);
+            session.Display.RequireOwnFormat();
             session.WritesWarnings = globals.Debug.Value;
             Finding[] settings = await SettingsCheck.RunAsync(tenet.Value, invocation.Arguments);
             Assessment assessment = await AssessAsync(globals, session, http.Value, settings, new Course(back.Value, downtime.Value));

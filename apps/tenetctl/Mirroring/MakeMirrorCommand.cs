@@ -12,7 +12,11 @@ internal static class MakeMirrorCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("make-mirror [options] <destination>", "Makes a mirror at the destination etcd cluster") { Group = CommandGroups.Utility };
+        Command command = new("make-mirror [options] <destination>", "Copies keys to another cluster, and keeps them up to date")
+        {
+            Group = CommandGroups.Copies,
+            Example = "tenetctl make-mirror --prefix /app/ 10.0.1.1:2379",
+        };
         MirrorFlags flags = new(command.Flags);
         command.Run = async invocation =>
         {

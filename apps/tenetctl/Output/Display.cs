@@ -6,12 +6,26 @@ namespace Tenet.Ctl.Output;
 /// <summary>Prints results in the requested format.</summary>
 internal sealed class Display(OutputFormat format, bool isHex, OutputWriter output)
 {
+    private bool _textIsTable;
+
     public OutputFormat Format { get; } = format;
 
     public bool IsHex { get; } = isHex;
 
     /// <summary>True to print only values in the simple format.</summary>
     public bool ValuesOnly { get; set; }
+
+    /// <summary>
+    /// Tenet's own commands have text, tables and JSON, and check that before they change anything. A result without a <see cref="Report.Table"/> then
+    /// answers <c>-w table</c> with its text, in which its tables are laid out already.
+    /// </summary>
+    /// <exception cref="CommandException">The format is another one.</exception>
+    public void RequireOwnFormat()
+    {
+        if (Format is not (OutputFormat.Simple or OutputFormat.Table or OutputFormat.Json))
+            throw OutputFormats.Unsupported(Format);
+        _textIsTable = true;
+    }
 
     /// <summary>Prints a result and flushes the output, because a reader may wait for it.</summary>
     /// <exception cref="CommandException">The result does not support the format.</exception>
@@ -20,6 +34,7 @@ internal sealed class Display(OutputFormat format, bool isHex, OutputWriter outp
         switch (Format)
         {
             case OutputFormat.Simple:
+            case OutputFormat.Table when _textIsTable && report.Table is null:
                 report.Simple(new(output, IsHex, ValuesOnly));
                 break;
             case OutputFormat.Fields when report.Fields is { } fields:
@@ -47,6 +62,7 @@ internal sealed class Display(OutputFormat format, bool isHex, OutputWriter outp
             case OutputFormat.Table when report.Table is { } table:
                 IReadOnlyList<IReadOnlyList<string>> lines = table();
                 output.Write(TextTable.Draw(lines[0], [.. lines.Skip(1)]));
+                output.Write(string.Concat(report.BelowTable.Select(static line => line + "\n")));
                 break;
             default:
                 throw OutputFormats.Unsupported(Format);

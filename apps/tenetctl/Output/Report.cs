@@ -27,4 +27,7 @@ internal sealed record Report
 
     /// <summary>The rows of a table, starting with the headings.</summary>
     public Func<IReadOnlyList<IReadOnlyList<string>>>? Table { get; init; }
+
+    /// <summary>What the table cannot say.</summary>
+    public IReadOnlyList<string> BelowTable { get; init; } = [];
 }

@@ -13,7 +13,7 @@ internal static class StatusCommand
     {
         Command command = new("status [options]", "Says whether the cluster is well, and if not, what to do")
         {
-            Group = CommandGroups.Cluster,
+            Group = CommandGroups.Health,
             YieldsAbbreviations = true,
             Description = """
                 Says whether the cluster is well, and if not, what to do. It shows members, space, backup and certificates, and each problem with
@@ -39,8 +39,7 @@ internal static class StatusCommand
         if (invocation.Arguments.Count > 0)
             throw new CommandException(ExitCode.BadArguments, "status command takes no arguments");
         await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
-        if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Table or OutputFormat.Json))
-            throw OutputFormats.Unsupported(session.Display.Format);
+        session.Display.RequireOwnFormat();
         MemberQuestions questions = new(session, globals);
         MemberSearch search = new(questions, session.Addresses, globals.KnownEndpoints);
         HealthSurvey survey = await search.SurveyAsync();

@@ -21,6 +21,7 @@ internal static class CaCommands
 
     private static Command Status(GlobalFlags globals) => new("status", "Shows the trusted CAs, who has certificates of each, and when they expire")
     {
+        Example = "tenetctl ca status",
         CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()))),
     };
@@ -33,13 +34,18 @@ internal static class CaCommands
             The members get new keys and certificates within seconds. Clients go on working with their old files. If no user has a certificate of the
             old CA, it is retired by itself. Otherwise run `user issue` for those users, hand out the files, and run `ca retire`.
             """,
+        Example = "tenetctl ca rotate",
         CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, RotateAsync),
     };
 
     private static Command Retire(GlobalFlags globals)
     {
-        Command command = new("retire", "Ends the trust in the old CA, and closes the connections with its certificates") { CheckArguments = PkiCalls.NoArguments };
+        Command command = new("retire", "Ends the trust in the old CA, and closes the connections with its certificates")
+        {
+            Example = "tenetctl ca retire",
+            CheckArguments = PkiCalls.NoArguments,
+        };
         Flag<bool> force = command.Flags.Switch("force", false, "also if members or users have no certificate of the new CA");
         command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiRetire, new RetireRequest { Force = force.Value })));
         return command;
@@ -86,7 +92,17 @@ internal static class CaCommands
             : "Next: when the users' new files are in use, run 'tenetctl ca retire'.";
     }
 
-    private static Report Shown(ClusterRecord record)
+    private static IEnumerable<string> Notes(ClusterRecord record)
+    {
+        foreach ((string user, string serial, long expires) in CertificatesOf(record))
+            yield return $"user {PrintedText.Name(user)}: {EndText(expires)}, serial {(serial.Length > 0 ? serial : "not recorded")}";
+        if (WithOldKeys(record).Any())
+            yield return $"These machines have their keys from an earlier CA, until they run and all are upgraded: {Names(WithOldKeys(record))}.";
+        if (record.OldCa is { } old)
+            yield return NextStep(record, old);
+    }
+
+    internal static Report Shown(ClusterRecord record)
     {
         (string Role, RecordedCa Ca)[] trusted = record.OldCa is null ? [("current", record.Ca)] : [("current", record.Ca), ("old", record.OldCa)];
         return new Report
@@ -95,13 +111,15 @@ internal static class CaCommands
             {
                 foreach ((string role, RecordedCa ca) in trusted)
                     writer.Line($"{role} CA {ca.Pin[..PinDigits]}, expires {PkiCalls.TimeText(ca.Expires)}\n  members: {Names(MembersOf(record, ca))}\n  users: {Names(UsersOf(ca))}");
-                foreach ((string user, string serial, long expires) in CertificatesOf(record))
-                    writer.Line($"user {PrintedText.Name(user)}: {EndText(expires)}, serial {(serial.Length > 0 ? serial : "not recorded")}");
-                if (WithOldKeys(record).Any())
-                    writer.Line($"These machines have their keys from an earlier CA, until they run and all are upgraded: {Names(WithOldKeys(record))}.");
-                if (record.OldCa is { } old)
-                    writer.Line(NextStep(record, old));
+                foreach (string note in Notes(record))
+                    writer.Line(note);
             },
+            Table = () =>
+            [
+                ["CA", "SHA-256", "expires", "members", "users"],
+                .. trusted.Select(each => (string[])[each.Role, each.Ca.Pin[..PinDigits], PkiCalls.TimeText(each.Ca.Expires), Names(MembersOf(record, each.Ca)), Names(UsersOf(each.Ca))]),
+            ],
+            BelowTable = [.. Notes(record)],
             Json = json =>
             {
                 json.BeginObject();

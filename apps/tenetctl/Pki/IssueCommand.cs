@@ -20,7 +20,7 @@ internal sealed class IssueCommand(FlagSet flags)
     private readonly Flag<IReadOnlyList<string>> _written = flags.List("prefix", [], "prefixes that the user may read and write");
     private readonly Flag<IReadOnlyList<string>> _read = flags.List("read-prefix", [], "prefixes that the user may read");
     private readonly Flag<string> _output = flags.Text("output", "", "directory for ca.crt, tls.crt and tls.key (default: the user's name)");
-    private readonly Flag<TimeSpan> _lifetime = flags.Lifetime("valid-for", TimeSpan.Zero, "lifetime of the certificate, such as 12h or 30d; 0 for that of the CA (default: as the last time, at first 0)");
+    private readonly Flag<TimeSpan> _lifetime = flags.Duration("valid-for", TimeSpan.Zero, "lifetime of the certificate, such as 12h or 30d; 0 for that of the CA (default: as the last time, at first 0)");
 
     public static Command Create(GlobalFlags globals)
     {
@@ -32,6 +32,7 @@ internal sealed class IssueCommand(FlagSet flags)
                 The prefixes are added to the role user:NAME. Without any, an existing user only gets new files. The private key is made here,
                 anew each time. Earlier files go on working until `user revoke` or `user delete`.
                 """,
+            Example = "tenetctl user issue shop --prefix /shop/ --valid-for 90d",
             CheckArguments = static arguments => arguments.Count == 1 ? null : "give the name of one user",
         };
         IssueCommand issue = new(command.Flags);

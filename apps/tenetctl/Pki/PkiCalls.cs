@@ -28,8 +28,7 @@ internal static class PkiCalls
         await using Session session = await Session.OpenAsync(globals, invocation);
 
         // Checked first, because a change cannot be taken back.
-        if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Json))
-            throw OutputFormats.Unsupported(session.Display.Format);
+        session.Display.RequireOwnFormat();
         session.WritesWarnings = false;
         try
         {

@@ -27,6 +27,7 @@ internal static class RevokeCommand
             The user keeps its roles and its password, and `user issue` gives it new files. For root, each machine makes itself new files.
             With a role as a second argument, this is `user revoke-role`.
             """,
+        Example = "tenetctl user revoke shop",
         Run = invocation => invocation.Arguments switch
         {
             [] => throw new CommandException(ExitCode.BadArguments, "give the name of one user"),

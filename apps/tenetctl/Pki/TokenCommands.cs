@@ -14,8 +14,12 @@ internal static class TokenCommands
 
     private static Command Make(GlobalFlags globals)
     {
-        Command command = new("create", "Prints a new token for tenet join. It gives full access, to any number of machines") { CheckArguments = PkiCalls.NoArguments };
-        Flag<TimeSpan> lifetime = command.Flags.Lifetime("ttl", TimeSpan.FromHours(1), "time after which the token expires");
+        Command command = new("create", "Prints a new token for tenet join. It gives full access, to any number of machines")
+        {
+            Example = "tenetctl token create --ttl 1d",
+            CheckArguments = PkiCalls.NoArguments,
+        };
+        Flag<TimeSpan> lifetime = command.Flags.Duration("ttl", TimeSpan.FromHours(1), "time after which the token expires");
         command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session =>
         {
             CreateTokenResponse made = await session.AskAsync(Routes.PkiCreateToken, new CreateTokenRequest { Seconds = (long)Math.Ceiling(lifetime.Value.TotalSeconds) });
@@ -30,27 +34,32 @@ internal static class TokenCommands
 
     private static Command List(GlobalFlags globals) => new("list", "Lists the IDs of the tokens, and when they expire")
     {
+        Example = "tenetctl token list",
         CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Listed(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()))),
     };
 
     private static Command Revoke(GlobalFlags globals) => new("revoke <id or token>", "Revokes a token. Machines that have joined with it stay")
     {
+        Example = "tenetctl token revoke 3f9a1c07",
         CheckArguments = static arguments => arguments.Count == 1 ? null : "give one ID of 'tenetctl token list', or one token",
         Run = invocation => PkiCalls.RunAsync(globals, invocation, async session =>
         {
             string id = invocation.Arguments[0].Split('.') is [_, var part, ..] ? part : invocation.Arguments[0];
-            return Listed(await session.AskAsync(Routes.PkiRevokeToken, new RevokeTokenRequest { Id = id })) with { Simple = writer => writer.Line($"Token {id} revoked") };
+            return Listed(await session.AskAsync(Routes.PkiRevokeToken, new RevokeTokenRequest { Id = id })) with { Simple = writer => writer.Line($"Token {id} revoked"), Table = null };
         }),
     };
 
-    private static Report Listed(ClusterRecord record) => new()
+    private static string StateOf(RecordedToken token) => token.Expires > DateTimeOffset.UtcNow.ToUnixTimeSeconds() ? "expires" : "expired";
+
+    internal static Report Listed(ClusterRecord record) => new()
     {
         Simple = writer =>
         {
             foreach (RecordedToken token in record.Tokens)
-                writer.Line($"{token.Id} {(token.Expires > DateTimeOffset.UtcNow.ToUnixTimeSeconds() ? "expires" : "expired")} {PkiCalls.TimeText(token.Expires)}");
+                writer.Line($"{token.Id} {StateOf(token)} {PkiCalls.TimeText(token.Expires)}");
         },
+        Table = () => [["ID", "state", "time"], .. record.Tokens.Select(static token => (string[])[token.Id, StateOf(token), PkiCalls.TimeText(token.Expires)])],
         Json = json =>
         {
             json.BeginArray();

@@ -14,7 +14,11 @@ internal static class ElectCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("elect <election-name> [proposal]", "Observes and participates in leader election") { Group = CommandGroups.Concurrency };
+        Command command = new("elect <election-name> [proposal]", "Observes and participates in leader election")
+        {
+            Group = CommandGroups.Concurrency,
+            Example = "tenetctl elect scheduler host-1\ntenetctl elect scheduler --listen",
+        };
         Flag<bool> listen = command.Flags.Switch("listen", 'l', false, "observation mode");
         command.Run = async invocation =>
         {

@@ -19,7 +19,11 @@ internal static class LockCommand
 
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("lock <lockname> [exec-command arg1 arg2 ...]", "Acquires a named lock") { Group = CommandGroups.Concurrency };
+        Command command = new("lock <lockname> [exec-command arg1 arg2 ...]", "Acquires a named lock")
+        {
+            Group = CommandGroups.Concurrency,
+            Example = "tenetctl lock deploy ./deploy.sh",
+        };
         Flag<long> seconds = command.Flags.Integer("ttl", StandardSeconds, "timeout for session");
         command.Run = async invocation =>
         {

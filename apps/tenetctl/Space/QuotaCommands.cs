@@ -16,7 +16,7 @@ internal static class QuotaCommands
     private const string Unimplemented = "this endpoint has no quotas for prefixes: it is etcd, an older Tenet or a gRPC proxy";
 
     public static Command Create(GlobalFlags globals) =>
-        new Command("quota <subcommand>", "Limits the bytes and the keys below a prefix") { Group = CommandGroups.Cluster }.Add(Set(globals), List(globals), Delete(globals));
+        new Command("quota <subcommand>", "Limits the bytes and the keys below a prefix") { Group = CommandGroups.Space }.Add(Set(globals), List(globals), Delete(globals));
 
     private static Command Set(GlobalFlags globals)
     {
@@ -40,12 +40,14 @@ internal static class QuotaCommands
 
     private static Command List(GlobalFlags globals) => new("list", "Lists the quotas, and how full they are")
     {
+        Example = "tenetctl quota list",
         CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, ListAsync, Unimplemented),
     };
 
     private static Command Delete(GlobalFlags globals) => new("delete <prefix>", "Deletes the quota of a prefix. Its keys stay")
     {
+        Example = "tenetctl quota delete /registry/events/",
         CheckArguments = OnePrefix,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, session => DeleteAsync(session, Bytes.Of(invocation.Arguments[0])), Unimplemented),
     };

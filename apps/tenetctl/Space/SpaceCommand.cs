@@ -25,7 +25,7 @@ internal static class SpaceCommand
     {
         Command command = new("usage [options] [prefix]", "Shows which prefixes and keys take the space and get the writes")
         {
-            Group = CommandGroups.Cluster,
+            Group = CommandGroups.Space,
             YieldsAbbreviations = true,
             Description = $"""
                 Shows keys, bytes and writes for each sub-prefix, and the largest and most rewritten keys. Near a limit of quota, memory or disk, it

@@ -11,6 +11,7 @@ internal static class VersionCommand
     public static Command Create() => new("version", $"Prints the version of {CommandTree.Name}")
     {
         Group = CommandGroups.Utility,
+        Example = "tenetctl version",
         Run = static invocation =>
         {
             invocation.Console.Out.Line($"etcdctl version: {Version}\nAPI version: {ApiVersion}");

@@ -12,7 +12,7 @@ internal static class TxnCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("txn [options]", "Txn processes all the requests in one transaction")
+        Command command = new("txn [options]", "Runs several requests as one transaction, under conditions")
         {
             Group = CommandGroups.KeyValue,
             Description = """
@@ -29,6 +29,7 @@ internal static class TxnCommand
 
                 A condition is target("key") operator "value", with a target of ver, create, mod, val or lease and an operator of =, !=, < or >.
                 """,
+            Example = "tenetctl txn --interactive\ntenetctl txn < transaction.txt",
         };
         Flag<bool> interactive = command.Flags.Switch("interactive", 'i', false, "Input transaction in interactive mode");
         command.Run = async invocation =>

@@ -16,7 +16,7 @@ internal static class DiffCommand
     {
         Command command = new("diff [prefix] (--only <revision> | --from <time or revision>) [options]", "Shows what changes did to keys, or how keys differ between two times")
         {
-            Group = CommandGroups.KeyValue,
+            Group = CommandGroups.Past,
             YieldsAbbreviations = true,
             Description = """
                 Shows what changes did to keys, or how keys differ between two times. etcdctl does not have this command.

@@ -25,7 +25,7 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
     {
         Command command = new("history [prefix] [options]", "Lists who changed which keys, and when")
         {
-            Group = CommandGroups.KeyValue,
+            Group = CommandGroups.Past,
             YieldsAbbreviations = true,
             Description = """
                 Lists who changed which keys, and when, newest first. etcdctl does not have this command.

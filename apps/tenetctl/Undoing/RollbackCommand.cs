@@ -26,7 +26,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
     {
         Command command = new("rollback [prefix] (--only <revision> | --to <time or revision>) [options]", "Undoes changes, or makes keys what they were at a time")
         {
-            Group = CommandGroups.KeyValue,
+            Group = CommandGroups.Past,
             YieldsAbbreviations = true,
             Description = """
                 Undoes changes, or makes keys what they were at a time. etcdctl does not have this command.

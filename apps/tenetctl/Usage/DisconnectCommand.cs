@@ -21,7 +21,7 @@ internal static class DisconnectCommand
     {
         Command command = new("disconnect <caller>", "Closes a caller's connections to the members with given endpoints")
         {
-            Group = CommandGroups.Cluster,
+            Group = CommandGroups.Health,
             Description = $"""
                 Closes a caller's connections to the members with given endpoints, which ends its calls and watches.
 
@@ -33,6 +33,7 @@ internal static class DisconnectCommand
 
                 If authentication is enabled, it needs the root role. Members of etcd cannot do this.
                 """,
+            Example = "tenetctl disconnect user:batch-job --cluster",
         };
         ClusterEndpoints endpoints = new(command.Flags);
         command.Run = async invocation =>
@@ -40,8 +41,7 @@ internal static class DisconnectCommand
             DisconnectRequest request = new() { Caller = Caller(invocation.Arguments) };
             await using Session session = await Session.OpenAsync(globals, invocation);
             // Checked first, because closing cannot be undone.
-            if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Json))
-                throw OutputFormats.Unsupported(session.Display.Format);
+            session.Display.RequireOwnFormat();
             Invocation calls = globals.Debug.Value ? invocation : UsageErrors.WithoutWarnings(invocation, invocation.Cancellation);
             List<EndpointAnswer<DisconnectResponse>> answers = [];
             int exitCode = ExitCode.Success;

@@ -18,7 +18,7 @@ internal static class TopCommand
     {
         Command command = new("top [options]", "Shows who uses the members with given endpoints, and how much")
         {
-            Group = CommandGroups.Cluster,
+            Group = CommandGroups.Health,
             Description = """
                 Shows the callers, methods and key prefixes that use each member most, and its latest slow or failed calls.
 
@@ -28,6 +28,7 @@ internal static class TopCommand
 
                 If authentication is enabled, it needs the root role. Members of etcd cannot tell who uses them.
                 """,
+            Example = "tenetctl top --cluster\ntenetctl top --sort calls --totals",
         };
         ClusterEndpoints endpoints = new(command.Flags);
         Flag<TimeSpan> interval = command.Flags.Duration("interval", TimeSpan.Zero, "time between samples (default 2s on a terminal, otherwise 1s)");

@@ -12,14 +12,14 @@ internal static class AuthCommands
 {
     private const string Root = "root";
 
-    public static Command Create(GlobalFlags globals) => new Command("auth <enable or disable>", "Enable or disable authentication. Use `tenetctl auth --help` to see subcommands")
+    public static Command Create(GlobalFlags globals) => new Command("auth <enable or disable>", "Turns authentication on or off")
     {
         Group = CommandGroups.Authentication,
-        Description = "Enable or disable authentication",
     }.Add(Enable(globals), Disable(globals), Status(globals));
 
     private static Command Enable(GlobalFlags globals) => new("enable", "Enables authentication")
     {
+        Example = "tenetctl auth enable",
         Run = async invocation =>
         {
             RefuseArguments(invocation);
@@ -47,6 +47,7 @@ internal static class AuthCommands
 
     private static Command Disable(GlobalFlags globals) => new("disable", "Disables authentication")
     {
+        Example = "tenetctl auth disable --user root",
         Run = async invocation =>
         {
             RefuseArguments(invocation);
@@ -59,6 +60,7 @@ internal static class AuthCommands
 
     private static Command Status(GlobalFlags globals) => new("status", "Returns authentication status")
     {
+        Example = "tenetctl auth status",
         Run = async invocation =>
         {
             RefuseArguments(invocation);

@@ -12,14 +12,14 @@ namespace Tenet.Ctl.Users;
 /// <summary><c>role</c> and its sub-commands.</summary>
 internal static class RoleCommands
 {
-    public static Command Create(GlobalFlags globals) => new Command("role <subcommand>", "Role related commands. Use `tenetctl role --help` to see subcommands")
+    public static Command Create(GlobalFlags globals) => new Command("role <subcommand>", "Manages roles, and the keys that they may read and write")
     {
         Group = CommandGroups.Authentication,
-        Description = "Role related commands",
     }.Add(Add(globals), Delete(globals), Get(globals), List(globals), GrantPermission(globals), RevokePermission(globals));
 
     private static Command Add(GlobalFlags globals) => new("add <role name>", "Adds a new role")
     {
+        Example = "tenetctl role add reader",
         Run = async invocation =>
         {
             string role = OnlyName(invocation);
@@ -29,6 +29,7 @@ internal static class RoleCommands
 
     private static Command Delete(GlobalFlags globals) => new("delete <role name>", "Deletes a role")
     {
+        Example = "tenetctl role delete reader",
         Run = async invocation =>
         {
             string role = OnlyName(invocation);
@@ -38,6 +39,7 @@ internal static class RoleCommands
 
     private static Command Get(GlobalFlags globals) => new("get <role name>", "Gets detailed information of a role")
     {
+        Example = "tenetctl role get reader",
         Run = async invocation =>
         {
             string role = OnlyName(invocation);
@@ -49,6 +51,7 @@ internal static class RoleCommands
 
     private static Command List(GlobalFlags globals) => new("list", "Lists all roles")
     {
+        Example = "tenetctl role list",
         Run = async invocation =>
         {
             if (invocation.Arguments.Count > 0)
@@ -61,7 +64,10 @@ internal static class RoleCommands
 
     private static Command GrantPermission(GlobalFlags globals)
     {
-        Command command = new("grant-permission [options] <role name> <permission type> <key> [endkey]", "Grants a key to a role");
+        Command command = new("grant-permission [options] <role name> <permission type> <key> [endkey]", "Grants a key to a role")
+        {
+            Example = "tenetctl role grant-permission reader read /app/ --prefix",
+        };
         PermissionRange range = new(command.Flags, "grant");
         command.Run = async invocation =>
         {
@@ -77,7 +83,10 @@ internal static class RoleCommands
 
     private static Command RevokePermission(GlobalFlags globals)
     {
-        Command command = new("revoke-permission <role name> <key> [endkey]", "Revokes a key from a role");
+        Command command = new("revoke-permission <role name> <key> [endkey]", "Revokes a key from a role")
+        {
+            Example = "tenetctl role revoke-permission reader /app/ --prefix",
+        };
         PermissionRange range = new(command.Flags, "revoke");
         command.Run = async invocation =>
         {

@@ -11,16 +11,18 @@ namespace Tenet.Ctl.Users;
 /// <summary><c>user</c> and its sub-commands.</summary>
 internal static class UserCommands
 {
-    public static Command Create(GlobalFlags globals) => new Command("user <subcommand>", "User related commands. Use `tenetctl user --help` to see subcommands")
+    public static Command Create(GlobalFlags globals) => new Command("user <subcommand>", "Manages users, with their passwords and certificates")
     {
         Group = CommandGroups.Authentication,
-        Description = "User related commands",
     }.Add(Add(globals), Delete(globals), Get(globals), List(globals), Passwd(globals), GrantRole(globals), RevokeRole(globals), IssueCommand.Create(globals))
         .Add(RevokeCommand.Create(globals, RevokeRole(globals)));
 
     private static Command Add(GlobalFlags globals)
     {
-        Command command = new("add <user name or user:password> [options]", "Adds a new user");
+        Command command = new("add <user name or user:password> [options]", "Adds a new user")
+        {
+            Example = "tenetctl user add shop",
+        };
         Flag<bool> interactive = command.Flags.Switch("interactive", true, "Read password from stdin instead of interactive terminal");
         Flag<string> given = command.Flags.Text("new-user-password", "", "Supply password from the command line flag");
         Flag<bool> without = command.Flags.Switch("no-password", false, "Create a user without password (CN based auth only)");
@@ -48,6 +50,7 @@ internal static class UserCommands
 
     private static Command Delete(GlobalFlags globals) => new("delete <user name>", "Deletes a user")
     {
+        Example = "tenetctl user delete shop",
         Run = async invocation =>
         {
             string name = OnlyName(invocation, "user delete command requires user name as its argument");
@@ -61,7 +64,10 @@ internal static class UserCommands
 
     private static Command Get(GlobalFlags globals)
     {
-        Command command = new("get <user name> [options]", "Gets detailed information of a user");
+        Command command = new("get <user name> [options]", "Gets detailed information of a user")
+        {
+            Example = "tenetctl user get shop --detail",
+        };
         Flag<bool> detail = command.Flags.Switch("detail", false, "Show permissions of roles granted to the user");
         command.Run = async invocation =>
         {
@@ -97,6 +103,7 @@ internal static class UserCommands
 
     private static Command List(GlobalFlags globals) => new("list", "Lists all users")
     {
+        Example = "tenetctl user list",
         Run = async invocation =>
         {
             if (invocation.Arguments.Count > 0)
@@ -118,7 +125,10 @@ internal static class UserCommands
 
     private static Command Passwd(GlobalFlags globals)
     {
-        Command command = new("passwd <user name> [options]", "Changes password of user");
+        Command command = new("passwd <user name> [options]", "Changes password of user")
+        {
+            Example = "tenetctl user passwd shop",
+        };
         Flag<bool> interactive = command.Flags.Switch("interactive", true, "If true, read password from stdin instead of interactive terminal");
         command.Run = async invocation =>
         {
@@ -131,6 +141,7 @@ internal static class UserCommands
 
     private static Command GrantRole(GlobalFlags globals) => new("grant-role <user name> <role name>", "Grants a role to a user")
     {
+        Example = "tenetctl user grant-role shop reader",
         Run = async invocation =>
         {
             (string user, string role) = UserAndRole(invocation, "user grant command requires user name and role name as its argument");
@@ -141,6 +152,7 @@ internal static class UserCommands
 
     private static Command RevokeRole(GlobalFlags globals) => new("revoke-role <user name> <role name>", "Revokes a role from a user")
     {
+        Example = "tenetctl user revoke-role shop reader",
         Run = async invocation =>
         {
             (string user, string role) = UserAndRole(invocation, "user revoke-role requires user name and role name as its argument");

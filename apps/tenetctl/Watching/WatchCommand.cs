@@ -10,7 +10,11 @@ internal static class WatchCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]", "Watches events stream on keys or prefixes") { Group = CommandGroups.KeyValue };
+        Command command = new("watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]", "Prints the changes of keys as they happen")
+        {
+            Group = CommandGroups.KeyValue,
+            Example = "tenetctl watch /app/ --prefix\ntenetctl watch /app/name -- ./reload.sh",
+        };
         WatchFlags flags = new(command.Flags);
         command.Run = async invocation =>
         {

@@ -11,6 +11,7 @@ internal static class BackupListing
 {
     public static Command Create(BackupFlags flags) => new("list", "Lists which revisions and times can be restored")
     {
+        Example = "tenetutl backup list --backup-url file:///mnt/backup",
         Run = invocation => flags.RunAsync(invocation, (archive, _) => List(invocation, archive, flags.WantsJson)),
     };
 

@@ -13,7 +13,11 @@ internal static class BackupReading
 {
     public static Command Get(BackupFlags flags)
     {
-        Command command = new("get <key>", "Prints a key as it was") { CheckArguments = static arguments => arguments.Count == 1 ? null : "backup get needs one key" };
+        Command command = new("get <key>", "Prints a key as it was")
+        {
+            Example = "tenetutl backup get /app/name --at 2d --backup-url file:///mnt/backup",
+            CheckArguments = static arguments => arguments.Count == 1 ? null : "backup get needs one key",
+        };
         Flag<string> at = command.Flags.Text("at", "", BackupFlags.MomentHelp);
         Flag<bool> prefix = command.Flags.Switch("prefix", false, "Print all keys with this prefix");
         command.Run = invocation => flags.RunAsync(invocation, (archive, _) =>
@@ -31,7 +35,11 @@ internal static class BackupReading
 
     public static Command Diff(BackupFlags flags)
     {
-        Command command = new("diff <prefix>", "Prints the keys that differ between two states") { CheckArguments = static arguments => arguments.Count == 1 ? null : "backup diff needs one prefix" };
+        Command command = new("diff <prefix>", "Prints the keys that differ between two states")
+        {
+            Example = "tenetutl backup diff /app/ --from 2d --backup-url file:///mnt/backup",
+            CheckArguments = static arguments => arguments.Count == 1 ? null : "backup diff needs one prefix",
+        };
         Flag<string> from = command.Flags.Text("from", "", "Point, revision or time of the earlier state");
         from.IsRequired = true;
         Flag<string> to = command.Flags.Text("to", "", "Point, revision or time of the later state; the latest if not given");

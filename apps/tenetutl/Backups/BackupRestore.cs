@@ -24,7 +24,10 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
 
     public static Command Create(BackupFlags flags)
     {
-        Command command = new("restore --data-dir {output dir} [options]", "Creates the data directory of a new cluster from the archive");
+        Command command = new("restore --data-dir {output dir} [options]", "Creates the data directory of a new cluster from the archive")
+        {
+            Example = "tenetutl backup restore --to 10m --data-dir restored --backup-url file:///mnt/backup",
+        };
         BackupRestore restore = new(flags, command);
         command.Run = invocation => restore.RunAsync(invocation, restore.Moment());
         return command;

@@ -18,7 +18,10 @@ internal static class BackupServing
 
     public static Command Create(BackupFlags flags)
     {
-        Command command = new("serve", "Serves a past state to any client of etcd, read-only, on loopback, and only to your Unix user");
+        Command command = new("serve", "Serves a past state to any client of etcd, read-only, on loopback, and only to your Unix user")
+        {
+            Example = "tenetutl backup serve --at 2d --backup-url file:///mnt/backup",
+        };
         Flag<string> at = command.Flags.Text("at", "", BackupFlags.MomentHelp);
         Flag<string> url = command.Flags.Text("listen-client-urls", "http://127.0.0.1:22379", "Where clients find it");
         Flag<bool> others = command.Flags.Switch("allow-other-users", false, "Serve every Unix user of this machine; needed on systems other than Linux");

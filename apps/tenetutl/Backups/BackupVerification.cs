@@ -11,6 +11,7 @@ internal static class BackupVerification
 {
     public static Command Create(BackupFlags flags) => new("verify", "Reads the whole archive, or one timeline, and checks it")
     {
+        Example = "tenetutl backup verify --backup-url file:///mnt/backup",
         Run = invocation => flags.RunAsync(invocation, (archive, cancellation) =>
         {
             ArchiveFindings found = Examine(invocation, archive, cancellation);

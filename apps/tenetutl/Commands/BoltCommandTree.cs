@@ -14,7 +14,10 @@ internal static class BoltCommandTree
     private const string FormatVersion = "1.5.0";
 
     public static Command Create(IFileSystem files, GlobalFlags globals) =>
-        new Command("bbolt", "A simple command line tool for inspecting bbolt databases").Add(
+        new Command("bbolt", "Inspects the pages and buckets of a database file")
+        {
+            Group = CommandGroups.Examine,
+        }.Add(
             VersionOf(),
             Simple("info <bbolt-file>", "prints basic information about the bbolt database.", 1, 1, (output, arguments) => new BoltContents(files, output, globals.LockTimeout).Info(arguments[0])),
             Simple("inspect <bbolt-file>", "inspect the structure of the database", 1, 1, (output, arguments) => new BoltContents(files, output, globals.LockTimeout).Inspect(arguments[0])),
@@ -117,10 +120,22 @@ internal static class BoltCommandTree
 
     private static Command Takes(string use, string summary, int least, int most) => new(use, summary)
     {
+        Example = $"tenetutl bbolt {ExampleOf(use.Split(' ')[0])}",
         CheckArguments = arguments => arguments.Count >= least && arguments.Count <= most ? null
             : most == int.MaxValue ? $"requires at least {least} arg(s), only received {arguments.Count}"
             : least == most ? $"accepts {least} arg(s), received {arguments.Count}"
             : $"accepts between {least} and {most} arg(s), received {arguments.Count}",
+    };
+
+    private static string ExampleOf(string name) => name switch
+    {
+        "version" => name,
+        "dump" or "page" => $"{name} backup.db 2",
+        "page-item" => "page-item backup.db 2 0",
+        "keys" => "keys backup.db meta",
+        "get" => "get backup.db meta consistent_index --format hex",
+        "compact" => "compact backup.db -o smaller.db",
+        _ => $"{name} backup.db",
     };
 
     /// <summary>Adds the action to a command. Like bbolt, it shows the usage after any failure.</summary>

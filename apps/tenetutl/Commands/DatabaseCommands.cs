@@ -14,7 +14,11 @@ internal static class DatabaseCommands
 {
     public static Command Defrag(IFileSystem files, GlobalFlags globals)
     {
-        Command command = new("defrag", "Defragments the storage of the etcd");
+        Command command = new("defrag", "Gives the free space in the database of a stopped member back to its disk")
+        {
+            Example = "tenetutl defrag --data-dir /var/lib/tenet",
+            Group = CommandGroups.Change,
+        };
         Flag<string> directory = command.Flags.Text("data-dir", "", "Required. Defragments a data directory not in use by etcd.");
         directory.IsRequired = true;
         command.Run = invocation => Task.FromResult(OfflineCommands.Defragment(files, invocation, directory.Value, globals.LockTimeout));
@@ -25,6 +29,8 @@ internal static class DatabaseCommands
     {
         Command command = new("hashkv <filename>", "Prints the KV history hash of a given file")
         {
+            Example = "tenetutl hashkv backup.db",
+            Group = CommandGroups.Examine,
             CheckArguments = static arguments => arguments.Count == 1 ? null : $"accepts 1 arg(s), received {arguments.Count}",
         };
         Flag<long> revision = command.Flags.Integer("rev", 0, "maximum revision to hash (default: latest revision)");
@@ -39,7 +45,11 @@ internal static class DatabaseCommands
 
     public static Command Migrate(IFileSystem files, GlobalFlags globals)
     {
-        Command command = new("migrate", "Migrates schema of etcd data dir files to make them compatible with different etcd version");
+        Command command = new("migrate", "Converts a data directory for another version of etcd")
+        {
+            Example = "tenetutl migrate --data-dir /var/lib/tenet --target-version 3.5",
+            Group = CommandGroups.Change,
+        };
         Flag<string> directory = command.Flags.Text("data-dir", "", "Path to the etcd data dir");
         directory.IsRequired = true;
         Flag<string> target = command.Flags.Text(

@@ -20,6 +20,8 @@ internal static class DoctorCommand
 
                 The exit code is 0 for no findings or only notices, 1 for warnings, 2 for errors.
                 """,
+            Example = "tenetutl doctor /var/lib/tenet",
+            Group = CommandGroups.Examine,
             CheckArguments = static arguments => arguments.Count == 1 ? null : $"accepts 1 arg(s), received {arguments.Count}",
         };
         Flag<string> wal = command.Flags.Text("wal-dir", "", "Path to the WAL directory (member/wal in the data directory if none given)");

@@ -23,6 +23,7 @@ internal static class SalvageCommand
 
                 The exit code is 0 if nothing is missing, 2 if something is missing or in doubt, 1 if no snapshot was written.
                 """,
+            Example = "tenetutl snapshot salvage /var/lib/tenet salvaged.db",
             CheckArguments = static arguments => arguments is [{ Length: > 0 }, { Length: > 0 }] ? null : "give a data directory or a file, and the name of the new snapshot",
         };
         Flag<string> wal = command.Flags.Text("wal-dir", "", "Path to the member's WAL directory (the one beside the database if none given)");

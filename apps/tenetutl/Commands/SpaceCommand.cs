@@ -23,6 +23,8 @@ internal static class SpaceCommand
 
                 {SpaceFlags.Columns}
                 """,
+            Example = "tenetutl usage backup.db /registry/",
+            Group = CommandGroups.Examine,
             CheckArguments = static arguments => arguments.Count is 1 or 2 ? null : $"accepts between 1 and 2 arg(s), received {arguments.Count}",
         };
         SpaceFlags flags = new(command.Flags);

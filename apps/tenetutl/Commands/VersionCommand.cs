@@ -8,6 +8,8 @@ internal static class VersionCommand
 {
     public static Command Create() => new("version", "Prints the version of tenetutl")
     {
+        Example = "tenetutl version",
+        Group = CommandGroups.Utility,
         Run = static invocation =>
         {
             invocation.Console.Out.Line($"tenetutl version: {MemberOptions.ServerVersion}");

@@ -8,12 +8,16 @@ namespace Tenet.Utl.Commands;
 /// <summary><c>wal dump</c>.</summary>
 internal static class WalCommands
 {
-    public static Command Create(IFileSystem files, GlobalFlags globals) => new Command("wal <subcommand>", "Inspects write-ahead logs").Add(Dump(files, globals));
+    public static Command Create(IFileSystem files, GlobalFlags globals) => new Command("wal <subcommand>", "Inspects write-ahead logs")
+    {
+        Group = CommandGroups.Examine,
+    }.Add(Dump(files, globals));
 
     private static Command Dump(IFileSystem files, GlobalFlags globals)
     {
         Command command = new("dump <wal-dir|data-dir>", "Prints the records of a write-ahead log; takes no lock and changes nothing")
         {
+            Example = "tenetutl wal dump /var/lib/tenet --start-index 4711",
             CheckArguments = static arguments => arguments.Count == 1 ? null : $"accepts 1 arg(s), received {arguments.Count}",
         };
         Flag<ulong> start = command.Flags.Unsigned("start-index", 0, "skip entries before this index");

@@ -33,6 +33,7 @@ archive:
   credentialsSecret: ""
   # Instead of S3: a PersistentVolumeClaim that all members can mount (ReadWriteMany).
   claim: ""
+  # Such as 168h or 30d.
   retention: 168h
   # A Secret with the encryption keys as `backup.keys`. Empty: the chart makes NAME-archive-key.
   keySecret: ""

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Tenet.Foundation.Text;
 
 namespace Tenet.Client;
 
@@ -108,7 +109,9 @@ internal static class ClientSettings
 
     private static TimeSpan Time(string value)
     {
-        if (!TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out TimeSpan time))
+        if (DurationText.TryParse(value, out TimeSpan time, out _))
+            return time;
+        if (!TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out time))
             throw new FormatException($"'{value}' is not a time such as 00:00:10");
 
         // .NET reads a bare number as days.

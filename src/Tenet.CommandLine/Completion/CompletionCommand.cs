@@ -22,6 +22,7 @@ public static class CompletionCommand
 
             Put that line into the shell's start-up file, or the script itself where the shell looks for completions.
             """,
+        Example = $"{tool} completion bash > /etc/bash_completion.d/{tool}",
         ShowsFlagsInUse = false,
         ArgumentWords = Shells,
         CheckArguments = arguments => arguments.Count != 1 ? $"accepts 1 arg(s), received {arguments.Count}"

@@ -14,7 +14,6 @@ internal static class FlagKinds
     public static readonly FlagKind<ulong> Unsigned = new("uint", "0", ReadUnsigned, static value => value.ToString(CultureInfo.InvariantCulture));
     public static readonly FlagKind<uint> Unsigned32 = new("uint32", "0", ReadUnsigned32, static value => value.ToString(CultureInfo.InvariantCulture));
     public static readonly FlagKind<TimeSpan> Duration = new("duration", "0s", ReadDuration, GoDuration.Format);
-    public static readonly FlagKind<TimeSpan> Lifetime = new("duration", "0s", ReadLifetime, GoDuration.Format);
     public static readonly FlagKind<IReadOnlyList<string>> List = new("strings", "[]", ReadList, CommaList.Format);
 
     private static string? ReadText(string text, string current, bool isGiven, out string read)
@@ -47,14 +46,7 @@ internal static class FlagKinds
     }
 
     private static string? ReadDuration(string text, TimeSpan current, bool isGiven, out TimeSpan read) =>
-        GoDurationReader.TryParse(text, out read, out string error) ? null : error;
-
-    private static string? ReadLifetime(string text, TimeSpan current, bool isGiven, out TimeSpan read)
-    {
-        if (text.Split('d') is [var count, var rest] && ushort.TryParse(count, out ushort days))
-            text = $"{days * TimeSpan.HoursPerDay}h{rest}";
-        return ReadDuration(text, current, isGiven, out read);
-    }
+        DurationText.TryParse(text, out read, out string error) ? null : error;
 
     private static string? ReadList(string text, IReadOnlyList<string> current, bool isGiven, out IReadOnlyList<string> read)
     {

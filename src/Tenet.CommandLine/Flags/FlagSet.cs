@@ -30,11 +30,8 @@ public sealed class FlagSet
     /// <summary>Adds a flag with a whole number from 0 to 4294967295.</summary>
     public Flag<uint> Unsigned32(string name, uint standard, string usage) => Add(name, null, standard, usage, FlagKinds.Unsigned32);
 
-    /// <summary>Adds a flag with a duration in Go's format.</summary>
+    /// <summary>Adds a flag with a duration in Go's format, which may also have days, such as <c>30d</c> or <c>1d12h</c>.</summary>
     public Flag<TimeSpan> Duration(string name, TimeSpan standard, string usage) => Add(name, null, standard, usage, FlagKinds.Duration);
-
-    /// <summary>Adds a flag with a duration that may begin with days, such as <c>30d</c> or <c>1d12h</c>.</summary>
-    internal Flag<TimeSpan> Lifetime(string name, TimeSpan standard, string usage) => Add(name, null, standard, usage, FlagKinds.Lifetime);
 
     /// <summary>Adds a flag with a comma-separated list of texts. If it is given several times, the lists are combined.</summary>
     public Flag<IReadOnlyList<string>> List(string name, IReadOnlyList<string> standard, string usage) => Add(name, null, standard, usage, FlagKinds.List);

@@ -9,6 +9,7 @@ internal static class HelpCommand
         {
             Group = group,
             Description = $"Help provides help for any command in the application.\nSimply type {program.Root.Name} help [path to command] for full details.",
+            Example = $"{program.Root.Name} help version",
             Run = invocation =>
             {
                 CommandSearch found = CommandSearch.Find(program.Root, invocation.Arguments);

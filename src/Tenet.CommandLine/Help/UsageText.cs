@@ -23,8 +23,8 @@ internal static class UsageText
             text.Append("\n  ").Append(UseLine(command));
         if (hasListed)
             text.Append("\n  ").Append(command.Path).Append(" [command]");
-        if (command.Example.Length > 0)
-            text.Append("\n\nExamples:\n").Append(command.Example);
+        if (Examples(command) is [_, ..] examples)
+            text.Append("\n\nExamples:\n").AppendJoin('\n', examples.Select(static line => $"  {line}".TrimEnd()));
         if (hasListed)
             AppendCommands(text, command);
         AppendFlags(text, "Flags", LocalFlags(command));
@@ -33,6 +33,14 @@ internal static class UsageText
             text.Append("\n\nUse \"").Append(command.Path).Append(" [command] --help\" for more information about a command.");
         return text.Append('\n').ToString();
     }
+
+    /// <summary>Gets the lines of a command's examples, with their comments and without indentation.</summary>
+    public static string[] Examples(Command command) => command switch
+    {
+        { Example.Length: > 0 } => command.Example.Split('\n', StringSplitOptions.TrimEntries),
+        { Parent: null } => [],
+        _ => [.. command.Commands.Where(static below => below.IsListed).SelectMany(static below => Examples(below).Where(static line => line is [not '#', ..]).Take(1))],
+    };
 
     private static string UseLine(Command command)
     {

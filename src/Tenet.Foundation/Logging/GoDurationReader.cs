@@ -6,13 +6,18 @@ namespace Tenet.Foundation.Logging;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoDurationReader
 {
+    private const string Day = "d";
+
     private static readonly (string Unit, decimal Nanoseconds)[] Units =
     [
         ("ns", 1), ("us", 1_000), ("µs", 1_000), ("μs", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000), ("m", 60_000_000_000), ("h", 3_600_000_000_000),
+        (Day, 86_400_000_000_000),
     ];
 
     /// <summary>Parses a duration. The error is Go's text.</summary>
-    public static bool TryParse(string text, out TimeSpan value, out string error)
+    public static bool TryParse(string text, out TimeSpan value, out string error) => TryParse(text, takesDays: false, out value, out error);
+
+    internal static bool TryParse(string text, bool takesDays, out TimeSpan value, out string error)
     {
         value = default;
         error = $"time: invalid duration {Quoted(text)}";
@@ -39,7 +44,7 @@ public static class GoDurationReader
             }
 
             int known = Array.FindIndex(Units, candidate => candidate.Unit == unit);
-            if (known < 0)
+            if (known < 0 || (unit == Day && !takesDays))
             {
                 error = $"time: unknown unit {Quoted(unit)} in duration {Quoted(text)}";
                 return false;

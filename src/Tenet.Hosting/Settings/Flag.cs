@@ -65,6 +65,9 @@ internal sealed record Flag(string Name, FlagKind Kind, string Default, string H
     /// <summary>For a time that is no <see cref="FlagKind.Duration"/>: what the bare number 1 means.</summary>
     public TimeSpan? Unit { get; init; }
 
+    /// <summary>True for a duration that may have days. A flag that etcd has takes none, so that its command line also starts etcd.</summary>
+    public bool TakesDays { get; init; }
+
     /// <summary>For a flag that only a process of its own can have: what to do in a .NET host instead. Null for all others.</summary>
     public string? InsteadInHost { get; init; }
 

@@ -198,7 +198,7 @@ internal static class FlagOptions
         }
         else
         {
-            throw new FlagsRefusedException($"error parsing CompactionRetention: {error}");
+            throw new FlagsRefusedException($"error parsing CompactionRetention: {error}{FlagValues.HintForDays(retention)}");
         }
 
         if (revisions == 0)

@@ -43,12 +43,15 @@ internal sealed class FlagValues
     /// <summary>Sets a value. Returns null or the problem with it, in Go's words.</summary>
     public string? Set(Flag flag, string value)
     {
+        // Values reach the cluster's record and the files of other machines, which an older version may read.
+        if (flag.TakesDays)
+            value = DurationText.WithoutDays(value);
         string? problem = flag.Kind switch
         {
             FlagKind.Switch => GoNumber.Bool(value) is null ? GoNumber.ParseError : null,
             FlagKind.Unsigned => UnsignedProblem(flag, value),
             FlagKind.Integer => GoNumber.Whole(value, long.MinValue, long.MaxValue, out string? error) is null ? error : null,
-            FlagKind.Duration => GoDurationReader.TryParse(value, out _, out _) ? null : GoNumber.ParseError,
+            FlagKind.Duration => GoDurationReader.TryParse(value, out _, out _) ? null : GoNumber.ParseError + HintForDays(value),
             FlagKind.Urls => UrlsProblem(flag, value),
             FlagKind.Choice => ChoiceProblem(flag, value),
             _ => null,
@@ -82,6 +85,9 @@ internal sealed class FlagValues
 
     /// <summary>Gets the URLs of a flag without duplicates, in etcd's order.</summary>
     public IReadOnlyList<EtcdUrl> Urls(string name) => Text(name) is { Length: > 0 } text ? EtcdUrl.ParseList(text) : [];
+
+    /// <summary>What to add to the refusal of a duration if only its days are wrong; otherwise nothing.</summary>
+    public static string HintForDays(string value) => DurationText.WithoutDays(value) is var hours && hours != value ? $" (etcd's flags take no days: write {hours})" : "";
 
     private static string Default(string name) => FlagTable.Find(name)!.Default;
 

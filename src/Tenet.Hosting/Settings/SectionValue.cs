@@ -112,7 +112,7 @@ internal sealed partial record SectionValue(Flag Flag, string[] Items)
     /// <summary>Refuses a bare number: .NET would take it for days, and etcd's configuration file for nanoseconds.</summary>
     private static TimeSpan Time(string text)
     {
-        if (GoDurationReader.TryParse(text, out TimeSpan time, out _))
+        if (DurationText.TryParse(text, out TimeSpan time, out _))
             return time;
         if (!text.Contains(':') || !TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out time))
             throw new FormatException($"\"{text}\" is not a time with a unit, such as 10s or 00:00:10");

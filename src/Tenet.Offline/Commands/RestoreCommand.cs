@@ -7,9 +7,12 @@ namespace Tenet.Offline.Commands;
 /// <summary><c>snapshot restore</c> (docs/spec/api.md, 10.3).</summary>
 internal static class RestoreCommand
 {
-    public static Command Create(IFileSystem files)
+    public static Command Create(IFileSystem files, string tool)
     {
-        Command command = new("restore <filename> --data-dir {output dir} [options]", "Restores an etcd member snapshot to an etcd directory");
+        Command command = new("restore <filename> --data-dir {output dir} [options]", "Restores an etcd member snapshot to an etcd directory")
+        {
+            Example = $"{tool} snapshot restore backup.db --data-dir restored",
+        };
         RestoreFlags flags = new(command);
         Flag<bool> skipHashCheck = command.Flags.Switch("skip-hash-check", false, "Ignore snapshot integrity hash value (required if copied from data directory)");
         Flag<string> sourceWal = command.Flags.Text("source-wal-dir", "", "Path to the WAL of the member whose own database is restored (the one beside it if none given)");

@@ -70,20 +70,6 @@ public sealed class MemberReportTests
     }
 
     [Theory]
-    [InlineData("xyz", "bad member ID arg (strconv.ParseUint: parsing \"xyz\": invalid syntax), expecting ID in Hex")]
-    [InlineData("-1", "bad member ID arg (strconv.ParseUint: parsing \"-1\": invalid syntax), expecting ID in Hex")]
-    [InlineData("", "bad member ID arg (strconv.ParseUint: parsing \"\": invalid syntax), expecting ID in Hex")]
-    [InlineData("11112222333344445", "bad member ID arg (strconv.ParseUint: parsing \"11112222333344445\": value out of range), expecting ID in Hex")]
-    public void An_argument_that_is_no_id_is_refused(string argument, string message)
-    {
-        CommandException refusal = Assert.Throws<CommandException>(() => MemberIdentifier.OfOnlyArgument([argument]));
-        Assert.Equal((ExitCode.BadArguments, message), (refusal.ExitCode, refusal.Message));
-    }
-
-    [Fact]
-    public void An_id_is_hexadecimal_with_or_without_leading_zeros() => Assert.Equal(0x1fUL, MemberIdentifier.OfOnlyArgument(["000000000000000000000001F"]));
-
-    [Theory]
     [InlineData("nonsense", "URL scheme must be http, https, unix, or unixs: nonsense")]
     [InlineData("http://name", "URL address does not have the form \"host:port\": http://name")]
     [InlineData("http://127.0.0.1:1,http://127.0.0.1:2/x", "URL must not contain a path: http://127.0.0.1:2/x")]

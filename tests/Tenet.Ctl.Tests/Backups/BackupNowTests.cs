@@ -81,7 +81,7 @@ public class BackupNowTests
 
     [Theory]
     [InlineData(true, 128, "backup now command takes no arguments", "please")]
-    [InlineData(true, 4, "table not supported as output format", "-w", "table")]
+    [InlineData(true, 4, "fields not supported as output format", "-w", "fields")]
     [InlineData(false, 1, "no member writes the archive")]
     public async Task Nothing_is_copied_with_wrong_arguments_or_without_a_writer(bool writes, int exitCode, string reason, params string[] words)
     {

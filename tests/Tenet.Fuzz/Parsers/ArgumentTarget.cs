@@ -60,7 +60,7 @@ internal sealed class ArgumentTarget : ParserTarget
         flags.Integer("count", 0, "");
         flags.Unsigned32("size", 0, "");
         flags.Duration("wait", default, "");
-        flags.Lifetime("life", default, "");
+        flags.Duration("life", default, "");
         flags.List("list", [], "");
         return flags.Parse(line.Split(' '));
     }
