@@ -10,6 +10,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Leasepb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Errors;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
@@ -77,13 +78,13 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
 
     public async Task<long> RenewLeaseAsync(string url, long id, CancellationToken cancellation)
     {
-        Answer answer = await PostAsync(Of(url, "/leases"), new LeaseKeepAliveRequest { ID = id }, cancellation);
+        Answer answer = await AskAboutLeaseAsync(Of(url, "/leases"), new LeaseKeepAliveRequest { ID = id }, cancellation);
         return Parse(answer, LeaseKeepAliveResponse.Parser).TTL;
     }
 
     public async Task<LeaseTimeToLiveResponse> GetLeaseAsync(string url, LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
-        Answer answer = await PostAsync(Of(url, "/leases/internal"), new LeaseInternalRequest { LeaseTimeToLiveRequest = request }, cancellation);
+        Answer answer = await AskAboutLeaseAsync(Of(url, "/leases/internal"), new LeaseInternalRequest { LeaseTimeToLiveRequest = request }, cancellation);
         return Parse(answer, LeaseInternalResponse.Parser).LeaseTimeToLiveResponse ?? throw Unusable(answer);
     }
 
@@ -158,11 +159,24 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
         Expect(await AskAsync(request, cancellation), HttpStatusCode.Accepted);
     }
 
+    public async Task<PeerPastResponse> GetPastAsync(string url, PeerPastRequest request, CancellationToken cancellation)
+    {
+        Answer answer = await PostAsync(Of(url, PastPage.Path), request, cancellation);
+        Expect(answer, HttpStatusCode.OK);
+        PeerPastResponse response = Parse(answer, PeerPastResponse.Parser);
+        return response.Records.Count == request.Revisions.Count ? response : throw new PeerRequestException($"{answer.Url}: the answer is about other revisions");
+    }
+
     private async Task<Answer> PostAsync(Uri url, IMessage message, CancellationToken cancellation)
     {
         using HttpRequestMessage request = new(HttpMethod.Post, url) { Content = new ByteArrayContent(message.ToByteArray()) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/protobuf");
-        Answer answer = await AskAsync(request, cancellation);
+        return await AskAsync(request, cancellation);
+    }
+
+    private async Task<Answer> AskAboutLeaseAsync(Uri url, IMessage message, CancellationToken cancellation)
+    {
+        Answer answer = await PostAsync(url, message, cancellation);
         if (answer.Status == HttpStatusCode.NotFound)
             throw EtcdErrors.LeaseNotFound.ToException();
         if (answer.Status != HttpStatusCode.OK)

@@ -1,7 +1,5 @@
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Tenet.Peer.Sending;
-using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Leasepb;
@@ -13,14 +11,14 @@ internal static class LeasePages
 {
     public static async Task RenewAsync(HttpContext http, PeerContext peers)
     {
-        if (await ReadAsync(http, peers, LeaseKeepAliveRequest.Parser) is not { } request)
+        if (await ProtobufPages.ReadAsync(http, peers, LeaseKeepAliveRequest.Parser) is not { } request)
             return;
         try
         {
             long ttl = await peers.Local.RenewLeaseAsync(request.ID, http.RequestAborted);
             if (ttl <= 0)
                 throw EtcdErrors.LeaseNotFound.ToException();
-            await AnswerAsync(http, new LeaseKeepAliveResponse { ID = request.ID, TTL = ttl });
+            await ProtobufPages.AnswerAsync(http, new LeaseKeepAliveResponse { ID = request.ID, TTL = ttl });
         }
         catch (RefusalException refusal)
         {
@@ -30,7 +28,7 @@ internal static class LeasePages
 
     public static async Task TimeToLiveAsync(HttpContext http, PeerContext peers)
     {
-        if (await ReadAsync(http, peers, LeaseInternalRequest.Parser) is not { } request)
+        if (await ProtobufPages.ReadAsync(http, peers, LeaseInternalRequest.Parser) is not { } request)
             return;
         if (request.LeaseTimeToLiveRequest is null)
         {
@@ -44,44 +42,13 @@ internal static class LeasePages
             LeaseTimeToLiveResponse lease = await peers.Local.GetLeaseAsync(request.LeaseTimeToLiveRequest, http.RequestAborted)
                 ?? throw EtcdErrors.LeaseNotFound.ToException();
             lease.Header = new ResponseHeader();
-            await AnswerAsync(http, new LeaseInternalResponse { LeaseTimeToLiveResponse = lease });
+            await ProtobufPages.AnswerAsync(http, new LeaseInternalResponse { LeaseTimeToLiveResponse = lease });
         }
         catch (RefusalException refusal)
         {
             await RefuseAsync(http, refusal, StatusCodes.Status500InternalServerError);
         }
     }
-
-    /// <summary>Reads the request; null if it is malformed and the error was sent.</summary>
-    private static async ValueTask<T?> ReadAsync<T>(HttpContext http, PeerContext peers, MessageParser<T> parser)
-        where T : class, IMessage<T>
-    {
-        if (!HttpMethods.IsPost(http.Request.Method))
-        {
-            await Replies.WrongMethodAsync(http, null);
-            return null;
-        }
-
-        await using RequestBody body = new(http, peers.Options);
-        if (await body.ReadAllAsync() is not { } bytes)
-        {
-            await Replies.ErrorAsync(http, StatusCodes.Status413PayloadTooLarge, "request body too large");
-            return null;
-        }
-
-        try
-        {
-            return parser.ParseChecked(bytes);
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            await Replies.ErrorAsync(http, StatusCodes.Status400BadRequest, "error unmarshalling request");
-            return null;
-        }
-    }
-
-    private static Task AnswerAsync(HttpContext http, IMessage message) =>
-        Replies.BodyAsync(http, StatusCodes.Status200OK, "application/protobuf", message.ToByteArray());
 
     private static Task RefuseAsync(HttpContext http, RefusalException refusal, int otherStatus)
     {

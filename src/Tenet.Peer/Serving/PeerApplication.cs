@@ -61,6 +61,7 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
             "/members/hashkv" => HashPage.AnswerAsync(http, peers),
             ReplacementPage.Path => ReplacementPage.AnswerAsync(http, peers),
             StandingPages.DatabasePath => StandingPages.DatabaseAsync(http, peers),
+            PastPage.Path => PastPage.AnswerAsync(http, peers),
             "/leases" => LeasePages.RenewAsync(http, peers),
             "/leases/internal" => LeasePages.TimeToLiveAsync(http, peers),
             "/downgrade/enabled" => MembershipPages.DowngradeAsync(http, peers),

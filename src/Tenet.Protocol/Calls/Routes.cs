@@ -257,7 +257,7 @@ internal static class Routes
     [
         .. Open(Any, "/raft", "/raft/snapshot", "/raft/stream/"),
         .. Open(Tiny, "/raft/probing", "/version", "/downgrade/enabled", "/leases", "/leases/internal"),
-        .. Open(Tiny, "/members", "/members/hashkv", "/members/standing", "/members/database", "/members/replace"),
+        .. Open(Tiny, "/members", "/members/hashkv", "/members/standing", "/members/database", "/members/replace", "/members/past"),
         new("/members/promote/", Root, Tiny, AuditClass.None) { IsCheckedLate = true },
     ];
 

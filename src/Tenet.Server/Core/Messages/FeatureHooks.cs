@@ -29,6 +29,9 @@ internal sealed class FeatureHooks
     /// <summary>Gives a new ID to a member that has lost its log.</summary>
     public Func<LostMember, CancellationToken, ValueTask<PeerReplacement>>? ReplaceAsync { get; set; }
 
+    /// <summary>Answers a peer that lacks times or authors.</summary>
+    public Func<PeerPastRequest, CancellationToken, Task<PeerPastResponse>>? TellPastAsync { get; set; }
+
     /// <summary>Updates the derived parts of the cluster's record. It runs before and after each change.</summary>
     public Action<ClusterRecord>? CompleteRecord { get; set; }
 

@@ -1,5 +1,6 @@
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Consensus;
@@ -159,6 +160,14 @@ public sealed class PeerService : IPeerService
     PeerStanding IPeerService.Standing(HealingPeer? asker) => _standing.For(asker);
 
     void IPeerService.SendDatabase(ulong memberId, ulong index) => Require(_hooks.SendDatabase)(memberId, index);
+
+    async Task<PeerPastResponse> IPeerService.GetPastAsync(PeerPastRequest request, CancellationToken cancellation)
+    {
+        RequireServing();
+        PeerPastResponse response = await Require(_hooks.TellPastAsync)(request, cancellation);
+        (response.ClusterId, response.History) = (ClusterId, ((IPeerService)this).History.ToString());
+        return response;
+    }
 
     private static T Require<T>(T? hook) => hook ?? throw EtcdErrors.NotCapable.ToException();
 

@@ -21,7 +21,7 @@ internal sealed class ArchiveRelay(LocalMember member, MemberRequests requests, 
     }
 
     /// <summary>Damage in the archive or in the restored database must not reach the gate, which would take it for the member's own.</summary>
-    private async Task<bool> NextAsync<T>(IAsyncEnumerator<T> past, AuthIdentity who, CallContext context)
+    public async Task<bool> NextAsync<T>(IAsyncEnumerator<T> past, AuthIdentity who, CallContext context)
     {
         try
         {

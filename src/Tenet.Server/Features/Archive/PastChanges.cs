@@ -19,6 +19,16 @@ internal sealed class PastChanges(ArchiveContext archive, IEngineView engine, Pa
         scan.SkipTo(copy ?? after);
     }
 
+    /// <summary>Moves the scan on to the oldest copy of the database, but not beyond a revision.</summary>
+    /// <exception cref="PastLackException">The archive has nothing of this cluster.</exception>
+    public void SkipToArchive(long until)
+    {
+        Timelines timelines = Timelines.Read(archive.Objects, cancellation);
+        Timeline oldest = timelines.Ancestry(PastSearch.OwnOf(timelines, archive)).Last();
+        long first = oldest.Catalog.Bases is [var copy, ..] ? copy.Last.Revision : until;
+        scan.SkipTo(Math.Clamp(first, scan.Reached, until));
+    }
+
     /// <summary>Sends the changes from the scan's position up to a revision.</summary>
     /// <exception cref="IOException">As <see cref="PastRestore.Run"/>.</exception>
     public void Send(long until, Action<ChangesResponse> send)

@@ -56,15 +56,24 @@ internal sealed class PastReads(ArchiveContext archive, IEngineView state, IFile
         InTurnAsync(ProgressOfChanges, (restore, _, ended) => new PastChanges(archive, state, restore, scan, ended).SkipToCopy(revision), cancellation);
 
     /// <summary>Gets progress, and the changes from a scan's position up to a revision. The caller may use the scan again only after the last of them.</summary>
+    /// <param name="scan">The keys, and the position.</param>
+    /// <param name="until">The last revision.</param>
+    /// <param name="skipsToArchive">True to leave out the changes before the archive begins, instead of refusing.</param>
+    /// <param name="cancellation">Ends the reading.</param>
     /// <exception cref="IOException">As <see cref="PastRestore.Run"/>.</exception>
-    public IAsyncEnumerable<ChangesResponse> ReadChangesAsync(ChangeScan scan, long until, CancellationToken cancellation)
+    public IAsyncEnumerable<ChangesResponse> ReadChangesAsync(ChangeScan scan, long until, bool skipsToArchive, CancellationToken cancellation)
     {
         return InTurnAsync(ProgressOfChanges, Read, cancellation);
 
         void Read(PastRestore restore, Action<ChangesResponse> send, CancellationToken ended)
         {
             TimeSpan began = archive.Member.Now;
-            new PastChanges(archive, state, restore, scan, ended).Send(until, send);
+            PastChanges changes = new(archive, state, restore, scan, ended);
+            if (skipsToArchive)
+                changes.SkipToArchive(until);
+            if (scan.Reached >= until)
+                return;
+            changes.Send(until, send);
             LogRead("read past changes from the archive for a client", until, began);
         }
     }

@@ -1,4 +1,3 @@
-using Google.Protobuf.Collections;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
@@ -13,13 +12,16 @@ namespace Tenet.Server.Features.Journal;
 
 /// <summary>Sends the changes of one call. It reads live history where it can, and the archive where a compaction has passed its position.</summary>
 internal sealed class ChangesCall(
-    LocalMember member, MemberData data, RevisionTimes? recorded, MemberRequests requests, ArchiveRelay archive, IResponseWriter<ChangesResponse> responses, CallContext context)
+    LocalMember member, MemberData data, MemberRequests requests, ArchiveRelay archive, IResponseWriter<ChangesResponse> responses, CallContext context)
 {
     private TimeSpan? _sentAt;
 
     public required AuthIdentity Who { get; init; }
 
     public required ChangeScan Scan { get; init; }
+
+    /// <summary>Null if the member keeps no times.</summary>
+    public required ChangeStamps? Stamps { get; init; }
 
     /// <summary>The last revision.</summary>
     public required long Until { get; init; }
@@ -44,7 +46,8 @@ internal sealed class ChangesCall(
     public async Task SendAsync(ChangesResponse response)
     {
         response.Header = requests.Headers.New();
-        Describe(response.Revisions);
+        foreach (RevisionChanges each in response.Revisions)
+            each.Author ??= new Author();
 
         // One large value can exceed what is reserved for a page.
         long excess = 2L * Math.Max(0, response.Revisions.LastOrDefault()?.Events[^1].CalculateSize() - ChangeScan.PageBytesMax ?? 0);
@@ -73,10 +76,11 @@ internal sealed class ChangesCall(
         return Scan.Reached;
     }
 
-    private Task ReadArchiveAsync()
+    private async Task ReadArchiveAsync()
     {
+        await (Stamps?.ReleaseArchiveAsync() ?? default);
         long until = Math.Min(Until, data.Store.CompactRevision);
-        return archive.SendAsync(archive.Past.ReadChangesAsync(Scan, until, context.Cancellation), SendAsync, Who, context);
+        await archive.SendAsync(archive.Past.ReadChangesAsync(Scan, until, skipsToArchive: false, context.Cancellation), SendArchivedAsync, Who, context);
     }
 
     /// <summary>Reads until the end, or until a compaction takes the view away.</summary>
@@ -109,18 +113,18 @@ internal sealed class ChangesCall(
         }
     }
 
-    private Task SendPageAsync() => SendAsync(new ChangesResponse { Revisions = { Scan.TakePage() }, Progress = $"searching, at revision {Scan.Reached} of {Until}" });
-
-    /// <summary>What the member has recorded itself replaces what the archive says.</summary>
-    private void Describe(RepeatedField<RevisionChanges> page)
+    private async Task SendPageAsync()
     {
-        RevisionFacts[] facts = recorded?.FactsOf([.. page.Select(static each => each.Revision)]) ?? new RevisionFacts[page.Count];
-        foreach ((RevisionChanges changes, RevisionFacts own) in page.Zip(facts))
-        {
-            if (own.UnixNanos != 0)
-                changes.UnixNanos = own.UnixNanos;
-            if (own.Author.IsKnown || changes.Author is null)
-                changes.Author = own.Author.ToMessage();
-        }
+        List<RevisionChanges> page = Scan.TakePage();
+        if (Stamps is not null)
+            await Stamps.AskArchiveAsync(await Stamps.AskMembersAsync(page), progress => SendAsync(new ChangesResponse { Progress = progress }));
+        await SendAsync(new ChangesResponse { Revisions = { page }, Progress = $"searching, at revision {Scan.Reached} of {Until}" });
+    }
+
+    private async Task SendArchivedAsync(ChangesResponse response)
+    {
+        if (Stamps is not null)
+            await Stamps.AskMembersAsync(response.Revisions);
+        await SendAsync(response);
     }
 }

@@ -12,7 +12,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Features.Journal;
 
 /// <summary>tenetpb.History/Changes: admits the call, and fixes its keys and its last revision.</summary>
-internal sealed class ChangesService(LocalMember member, MemberData data, RevisionTimes? recorded, MemberRequests requests, ArchiveRelay archive)
+internal sealed class ChangesService(
+    LocalMember member, MemberData data, RevisionTimes? recorded, Func<TimeSpan, PeerRecords> peers, MemberRequests requests, ArchiveRelay archive)
 {
     /// <summary>One page is being sent and has its encoding, one waits, and a restore fills the next.</summary>
     private const int PagesAtOnce = 4;
@@ -32,10 +33,12 @@ internal sealed class ChangesService(LocalMember member, MemberData data, Revisi
         await context.Account.ReserveAsync(Math.Min(PagesAtOnce * ChangeScan.PageBytesMax, context.Account.Budget.ReservationMax), context.Cancellation);
 
         bool isRestricted = users.CheckRead(who, request.Key.Span, request.RangeEnd.Span) is not null;
-        ChangeScan scan = new(request, isRestricted ? key => users.CheckRead(who, key, []) is null : null);
-        ChangesCall call = new(member, data, recorded, requests, archive, responses, context) { Who = who, Scan = scan, Until = until };
+        Func<ReadOnlySpan<byte>, bool>? isVisible = isRestricted ? key => users.CheckRead(who, key, []) is null : null;
+        await using ArchivedRecords archived = new(archive, () => new(new(request) { ValuesUntilRevision = 0 }, isVisible), () => recorded!.LastUnrecorded(until), who, context);
+        ChangeStamps? stamps = recorded is null ? null : new(recorded, peers(member.Options.RequestTimeout), archived, context.Cancellation);
+        ChangesCall call = new(member, data, requests, archive, responses, context) { Who = who, Scan = new(request, isVisible), Stamps = stamps, Until = until };
         long after = await call.RunAsync(request.AfterRevision, request.IsLiveOnly);
-        await call.SendAsync(new ChangesResponse { IsComplete = true, AfterRevision = after, IsRestricted = isRestricted });
+        await call.SendAsync(new ChangesResponse { IsComplete = true, AfterRevision = after, IsRestricted = isRestricted, Lack = stamps?.Lack ?? "" });
     }
 
     private async Task<long> LastRevisionAsync(ChangesRequest request, CallContext context)

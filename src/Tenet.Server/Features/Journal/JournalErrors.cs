@@ -25,13 +25,13 @@ internal static class JournalErrors
     public static EtcdError ClockWasSet(long seconds) =>
         new(StatusCode.OutOfRange, $"this member's clock was set {seconds} seconds ago, so it cannot count further back. Type a time or a revision");
 
-    /// <summary>The time is before this member's record of times. Ask a member that has run longer, or name a revision.</summary>
+    /// <summary>The time is before the records of all members that answer. Name a later time, or a revision.</summary>
     public static EtcdError TimeTooOld(string time, string oldest) =>
-        new(StatusCode.OutOfRange, $"this member does not know the revision at {time}. It knows the times from {oldest} on");
+        new(StatusCode.OutOfRange, $"no member that answers knows the revision at {time}. This one knows the times from {oldest} on");
 
-    /// <summary>The member got those revisions late, so it cannot tell when they were written. Ask another member, or choose a time outside the gap.</summary>
+    /// <summary>The members that answer got those revisions late, so they cannot tell when they were written. Start the others, or choose a time outside the gap.</summary>
     public static EtcdError TimeInGap(string time, string oldest, string from, string to) => new(
         StatusCode.OutOfRange,
-        $"this member does not know the revision at {time}. It knows the times from {oldest} on, "
-        + $"but none after {from} and before {to}, when it was stopped or behind. Another member may know more");
+        $"no member that answers knows the revision at {time}. This one knows the times from {oldest} on, "
+        + $"but none after {from} and before {to}, when it was stopped or behind");
 }

@@ -47,6 +47,21 @@ internal static class JournalSearch
         return makers;
     }
 
+    /// <summary>Gets the last revision up to a limit that <see cref="MakersOf"/> has no record for.</summary>
+    public static long LastWithoutMaker(JournalBlock[] blocks, long until)
+    {
+        (long last, long reached) = (1, 1);
+        foreach (EntryRecord record in blocks.SelectMany(static block => block.Records).TakeWhile(_ => reached < until))
+        {
+            long skippedTo = record.Author is null ? record.Revision : record.Revision - 1;
+            if (skippedTo > reached)
+                last = skippedTo;
+            reached = record.Revision;
+        }
+
+        return reached < until ? until : Math.Min(last, until);
+    }
+
     /// <summary>A record after <paramref name="lastTime"/> counts as late: the clock was set back since, so its time means another state.</summary>
     private static void Fill(JournalBlock block, long lastTime, ReadOnlySpan<long> revisions, Span<EntryRecord> makers)
     {

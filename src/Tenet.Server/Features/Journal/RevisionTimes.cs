@@ -134,6 +134,9 @@ internal sealed class RevisionTimes
     /// <summary>What is known about each of some revisions, which are in rising order.</summary>
     public RevisionFacts[] FactsOf(long[] revisions) => [.. JournalSearch.MakersOf(Entries.Blocks(), revisions).Zip(revisions, FactsOf)];
 
+    /// <summary>The last revision up to this one whose entry the member has not recorded; 1 if there is none.</summary>
+    public long LastUnrecorded(long until) => JournalSearch.LastWithoutMaker(Entries.Blocks(), until);
+
     /// <summary>True if the answer for this second does not depend on entries that are still to be applied.</summary>
     public bool Reaches(uint second)
     {

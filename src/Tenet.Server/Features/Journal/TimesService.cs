@@ -1,16 +1,19 @@
 using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
+using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server.Features.Journal;
 
 /// <summary>The methods of tenetpb.History that turn times into revisions and back. They tell nothing about keys, so every user may call them.</summary>
-internal sealed class TimesService(TimeProvider clock, MemberData data, RevisionTimes? recorded, MemberRequests requests)
+internal sealed class TimesService(LocalMember member, MemberData data, OwnRecords? recorded, Func<TimeSpan, PeerRecords> peers, MemberRequests requests)
 {
     private const int RevisionsMax = 10_000;
+    private const long NanosPerSecond = 1_000_000_000;
 
-    private RevisionTimes Times => recorded ?? throw JournalErrors.NoTimes.ToException();
+    private OwnRecords Own => recorded ?? throw JournalErrors.NoTimes.ToException();
 
     public async ValueTask<RevisionAtResponse> RevisionAt(RevisionAtRequest request, CallContext context)
     {
@@ -19,18 +22,31 @@ internal sealed class TimesService(TimeProvider clock, MemberData data, Revision
         return response;
     }
 
-    public ValueTask<TimesOfResponse> TimesOf(TimesOfRequest request, CallContext context)
+    public async ValueTask<TimesOfResponse> TimesOf(TimesOfRequest request, CallContext context)
     {
         if (request.Revisions.Count > RevisionsMax)
             throw JournalErrors.TooManyRevisions(RevisionsMax, request.Revisions.Count).ToException();
-        return new(new TimesOfResponse
+        long[] seconds = Own.Times.SecondsOf(request.Revisions);
+        long[] open = [.. request.Revisions.Where((revision, at) => seconds[at] == 0 && revision <= data.Store.CurrentRevision).Distinct().Order()];
+        RevisionFacts[] facts = new RevisionFacts[open.Length];
+        await NewPeers().CompleteAsync(open, facts, context.Cancellation);
+        for (int at = 0; at < seconds.Length; at++)
+        {
+            if (Array.BinarySearch(open, request.Revisions[at]) is >= 0 and int place)
+                seconds[at] = facts[place].UnixNanos / NanosPerSecond;
+        }
+
+        return new TimesOfResponse
         {
             Header = requests.Headers.New(),
-            UnixSeconds = { Times.SecondsOf(request.Revisions) },
-            NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()),
-            OldestUnixSeconds = Times.Oldest,
-        });
+            UnixSeconds = { seconds },
+            NowUnixNanos = UnixNanos.Of(member.Clock.GetUtcNow()),
+            OldestUnixSeconds = Own.Times.Oldest,
+        };
     }
+
+    /// <summary>A client waits some seconds for these calls, and a silent peer must not use them up.</summary>
+    private PeerRecords NewPeers() => peers(2 * member.Options.ElectionTimeout);
 
     private async Task<RevisionAtResponse> DescribeAsync(long revision, CallContext context)
     {
@@ -38,46 +54,30 @@ internal sealed class TimesService(TimeProvider clock, MemberData data, Revision
             throw JournalErrors.NegativeRevision.ToException();
         if (revision > data.Store.CurrentRevision)
             await requests.Reads.WaitAsync(context.Cancellation);
-        await WhenRecordedAsync(context);
-        RevisionFacts facts = Times.FactsOf([revision])[0];
-        return new RevisionAtResponse { Revision = revision, Entry = facts.Entry, UnixNanos = facts.UnixNanos };
+        RevisionFacts[] facts = await Own.FactsOfAsync([revision], context.Cancellation);
+        await NewPeers().CompleteAsync([revision], facts, context.Cancellation);
+        return new RevisionAtResponse { Revision = revision, Entry = facts[0].Entry, UnixNanos = facts[0].UnixNanos };
     }
 
     private async Task<RevisionAtResponse> FindAsync(DateTimeOffset time, CallContext context)
     {
-        uint second = RevisionTimes.SecondOf(time);
-        long millisecond = EntryRecorder.MillisecondOf(time);
-        var state = JournalSearch.StateAt(Times.Entries.Blocks(), millisecond);
-
-        // No later write has been applied here. Either there is none, or this member is behind.
-        if (state is { } found ? found.Until == long.MaxValue : !Times.Reaches(second))
-        {
-            await requests.Reads.WaitAsync(context.Cancellation);
-            await WhenRecordedAsync(context);
-            state = JournalSearch.StateAt(Times.Entries.Blocks(), millisecond);
-        }
-
-        // An entry of the same millisecond may be before the time or after it.
-        if (state is var (exact, entry, until))
-            return new RevisionAtResponse { Revision = exact, Entry = entry, UnixNanos = UnixNanos.Of(until > millisecond ? time : DateTimeOffset.FromUnixTimeMilliseconds(until)) };
-        Times.FindRevisionBefore(second, data.Store.CurrentRevision, out long revision).ThrowIfRefused();
-        return new RevisionAtResponse { Revision = revision, UnixNanos = UnixNanos.Of(DateTimeOffset.FromUnixTimeSeconds(second)) };
+        (TimedState? own, EtcdError? refusal) = await Own.FindAsync(time, context.Cancellation);
+        TimedState best = await NewPeers().RefineAsync(time, own, context.Cancellation) ?? throw refusal!.ToException();
+        return best.Response;
     }
-
-    private Task WhenRecordedAsync(CallContext context) => requests.WaitAsync(requests.Applied.WaitAsync(Times.Entries.Begun), context);
 
     private DateTimeOffset TimeOf(Moment? moment)
     {
         if (moment is { WhenCase: Moment.WhenOneofCase.AgoNanos, AgoNanos: >= 0 })
         {
-            Times.CountBack(TimeSpan.FromTicks(moment.AgoNanos / TimeSpan.NanosecondsPerTick), out DateTimeOffset past).ThrowIfRefused();
+            Own.Times.CountBack(TimeSpan.FromTicks(moment.AgoNanos / TimeSpan.NanosecondsPerTick), out DateTimeOffset past).ThrowIfRefused();
             return past;
         }
 
         if (moment is not { WhenCase: Moment.WhenOneofCase.UnixNanos })
             throw JournalErrors.NoMoment.ToException();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddTicks(moment.UnixNanos / TimeSpan.NanosecondsPerTick);
-        DateTimeOffset now = clock.GetUtcNow();
+        DateTimeOffset now = member.Clock.GetUtcNow();
         if (time.ToUnixTimeSeconds() > now.ToUnixTimeSeconds())
             throw JournalErrors.TimeToCome($"{now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}").ToException();
         return time < now ? time : now;

@@ -1,5 +1,6 @@
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Peers;
@@ -52,4 +53,8 @@ public interface IPeerClient
     /// <summary>Asks the peer to send its database to a member, with everything up to an index at least. The database arrives later, as a snapshot.</summary>
     internal Task RequestDatabaseAsync(string url, ulong memberId, ulong index, CancellationToken cancellation) =>
         Task.FromException(new PeerRequestException($"{url} does not send its database on request"));
+
+    /// <summary>Gets what the peer has recorded about revisions, or about a time.</summary>
+    internal Task<PeerPastResponse> GetPastAsync(string url, PeerPastRequest request, CancellationToken cancellation) =>
+        Task.FromException<PeerPastResponse>(new PeerRequestException($"{url} tells nothing about the past"));
 }

@@ -1,5 +1,6 @@
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Raft;
 using Tenet.State.Members;
 
@@ -92,4 +93,7 @@ public interface IPeerService
 
     /// <summary>Begins to send the database to a member, with everything up to an index at least.</summary>
     internal void SendDatabase(ulong memberId, ulong index) => throw new RefusalException(EtcdErrors.NotCapable);
+
+    /// <summary>What this member has recorded about revisions, or about a time.</summary>
+    internal Task<PeerPastResponse> GetPastAsync(PeerPastRequest request, CancellationToken cancellation) => throw new RefusalException(EtcdErrors.NotCapable);
 }
