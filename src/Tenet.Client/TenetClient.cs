@@ -56,6 +56,7 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
         Cluster = new Cluster(invoker, limited);
         Maintenance = new Maintenance(invoker, limited);
         Auth = new Auth(invoker, limited);
+        History = new KeyHistory(invoker, limited);
     }
 
     /// <summary>
@@ -82,6 +83,9 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
 
     /// <summary>Watches keys for changes.</summary>
     public Watch Watch { get; }
+
+    /// <summary>Lists who changed which keys, and undoes changes.</summary>
+    public KeyHistory History { get; }
 
     /// <summary>Grants leases and keeps them alive.</summary>
     public Leases Leases { get; }

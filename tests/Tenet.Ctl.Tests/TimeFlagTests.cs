@@ -27,7 +27,7 @@ public sealed class TimeFlagTests
 
         (int exitCode, _, string error) = await Tool.RunAsync(["get", "color", "--at", "2 hours ago", .. cluster]);
         Assert.Equal(1, exitCode);
-        Assert.Matches(@"^Error: '2 hours ago': this member does not know the revision at \S+Z\. It knows the times from \S+Z on\. The member has no archive \(--backup-url\)\n$", error);
+        Assert.Matches(@"^Error: '2 hours ago': no member that answers knows the revision at \S+Z\. This one knows the times from \S+Z on\. The member has no archive \(--backup-url\)\n$", error);
 
         await Tool.RunAsync(["compaction", "4", .. cluster]);
         foreach (string[] command in new string[][] { ["get", "color", "--at", then], ["watch", "color", "--since", then] })

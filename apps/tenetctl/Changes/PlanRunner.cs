@@ -114,7 +114,7 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
 
     private void Show(ShownPlan shown, PlanOutcome outcome)
     {
-        WayBack? undo = outcome.RevisionBefore == 0 ? null : shown.WayBack(outcome) ?? WayBack.To(outcome.RevisionBefore, shown.Plan.Prefixes, globals);
+        WayBack? undo = WayBack.Of(shown, outcome, globals);
         if (IsJson)
             PlanReports.WriteJson(session.Console.Out, shown, flags.ShownMax, outcome, undo);
         else

@@ -4,24 +4,6 @@ using Tenet.Client.Past.Plans;
 
 namespace Tenet.Ctl.Changes;
 
-/// <summary>How to undo a run.</summary>
-/// <param name="Heading">What the commands do, without a colon.</param>
-/// <param name="Commands">One on each line.</param>
-internal sealed record WayBack(string Heading, string Commands)
-{
-    /// <summary>Makes all keys with the prefixes what they were at a revision.</summary>
-    public static WayBack To(long revision, IReadOnlyList<ByteString> prefixes, GlobalFlags globals)
-    {
-        string scope = prefixes switch
-        {
-            [{ IsEmpty: true }] => "to any key of the cluster",
-            [_] => "under the prefix",
-            _ => "under these prefixes",
-        };
-        return new($"To undo this, and all later changes {scope}", string.Join('\n', prefixes.Select(prefix => UndoCommand.Text(globals, prefix.Span, revision))));
-    }
-}
-
 /// <summary>A plan, and what a command says about it.</summary>
 /// <param name="Plan">The plan.</param>
 /// <param name="Title">The first line of the preview, safe for a terminal.</param>
@@ -47,6 +29,9 @@ internal sealed record ShownPlan(ChangePlan Plan, string Title)
     /// <summary>True if <c>--yes</c> writes without that confirmation, after a warning.</summary>
     public bool OnlyWarnsOfControllers { get; init; }
 
-    /// <summary>Returns null for a rollback of the prefixes that were written to.</summary>
-    public Func<PlanOutcome, WayBack?> WayBack { get; init; } = static _ => null;
+    /// <summary>What all keys begin with. The undo names it, because a user may be allowed to list only the changes there.</summary>
+    public required ByteString Prefix { get; init; }
+
+    /// <summary>The flags that give the prefix another meaning.</summary>
+    public IEnumerable<string> KeyWords { get; init; } = [];
 }

@@ -7,16 +7,7 @@ namespace Tenet.Ctl.Changes;
 /// <summary>The command line that undoes a plan. It reaches the same cluster as the same user, and has no password or token.</summary>
 internal static class UndoCommand
 {
-    /// <summary>The command that makes the keys with a prefix what they were.</summary>
-    public static string Text(GlobalFlags globals, ReadOnlySpan<byte> prefix, long revision)
-    {
-        // No argument can hold a zero byte. A shorter prefix still covers all keys.
-        if (prefix.IndexOf((byte)0) is >= 0 and int zero)
-            prefix = prefix[..zero];
-        return Text(globals, "rollback", prefix, [prefix.IsEmpty ? $"--all --to {revision}" : $"--to {revision}"]);
-    }
-
-    /// <summary>Any command with a prefix, which may be empty, and flags that are quoted already.</summary>
+    /// <summary>A command with a prefix, which may be empty, and flags that are quoted already.</summary>
     public static string Text(GlobalFlags globals, string command, ReadOnlySpan<byte> prefix, IEnumerable<string> flags)
     {
         string[] arguments = prefix switch

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Tenet.Client.Calls;
 using Tenet.Client.Past;
 using Tenet.Client.Past.Plans;
@@ -65,8 +66,9 @@ internal sealed class ImportCommand
             foreach (string note in file.Notes)
                 session.Console.Error.Line($"Note: {note}");
             session.Console.Error.Flush();
-            using ChangePlan plan = await new ImportPlanner(session, _onlyNew.Value).PlanAsync(Moved(file.Entries));
-            await new PlanRunner(session, globals, _plan).RunAsync(new ShownPlan(plan, $"Import of {name}"));
+            List<KeyFileEntry> entries = Moved(file.Entries);
+            using ChangePlan plan = await new ImportPlanner(session, _onlyNew.Value).PlanAsync(entries);
+            await new PlanRunner(session, globals, _plan).RunAsync(new ShownPlan(plan, $"Import of {name}") { Prefix = FolderOf(entries) });
             return ExitCode.Success;
         }
         catch (KeyFileException refusal)
@@ -95,6 +97,16 @@ internal sealed class ImportCommand
         {
             throw new CommandException(ExitCode.InputOutput, FileProblem.Text(failure), failure);
         }
+    }
+
+    /// <summary>What all keys have in common, up to a slash. No argument of a command can hold a zero byte.</summary>
+    private static ByteString FolderOf(List<KeyFileEntry> entries)
+    {
+        ReadOnlySpan<byte> common = entries.Count > 0 ? entries[0].Key : [];
+        common = common.IndexOf((byte)0) is >= 0 and int zero ? common[..zero] : common;
+        foreach (KeyFileEntry entry in entries)
+            common = common[..common.CommonPrefixLength(entry.Key)];
+        return ByteString.CopyFrom(common[..(common.LastIndexOf((byte)'/') + 1)]);
     }
 
     /// <summary>The entries with the keys that they get in the cluster.</summary>

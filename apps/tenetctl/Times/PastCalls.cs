@@ -96,7 +96,7 @@ internal static class PastCalls
         console.Out.Flush();
         if (omissions.IsRestricted)
             console.Error.Line($"{Omissions.Restriction}.");
-        if (omissions.HasUnknownAuthors)
-            throw new CommandException(ExitCode.Error, Omissions.UnknownAuthors);
+        if (omissions.UnknownAuthors is { } unknown)
+            throw unknown.ToCommandException();
     }
 }

@@ -58,7 +58,8 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
         PlanRunner.CheckFormat(session);
         int limit = _limit.Value is > 0 and < ChangeList.RevisionsMax ? (int)_limit.Value : ChangeList.RevisionsMax;
         long keysMax = _show.Value == 0 ? long.MaxValue : _show.Value;
-        (ChangeList list, ulong clusterId) = await session.ReadPastAsync(async link => (await ChangeList.ReadAsync(link, selection, limit, keysMax), link.ClusterId));
+        using ChangeList list = await session.ReadPastAsync(link => ChangeList.ReadAsync(link, selection, limit, keysMax));
+        ulong clusterId = list.ClusterId;
         if (session.Display.Format == OutputFormat.Json)
         {
             HistoryReports.WriteJson(session.Console.Out, list, clusterId);
@@ -70,8 +71,7 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
         }
 
         list.Omissions.Report(session.Console);
-        bool lacksAsked = list.Lack is not null && selection.Start is not null;
-        return lacksAsked ? throw new CommandException(ExitCode.Error, $"the list is complete only after revision {list.Reached}: {list.Lack}") : ExitCode.Success;
+        return list.Gap is { } gap ? throw gap.ToCommandException() : ExitCode.Success;
     }
 
     private void WriteNextSteps(OutputWriter output, ChangeList list, string prefix, Selection selection)
@@ -80,7 +80,7 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
             output.Line($"For older changes, use {(selection.Only is null ? $"--until {list.Reached}" : "a higher --limit")}.");
         if (list.Lack is not null && selection.Start is null)
             output.Line($"Nothing older can be listed: {PrintedText.Sentence(list.Lack)}.");
-        if (list.Revisions.Count == 0)
+        if (list.Count == 0)
             return;
         if (DeletedNamespace(list) is { } key)
         {
@@ -88,7 +88,7 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
             output.Line($"  {UndoCommand.Text(globals, "rollback", [], [$"--namespace {UndoCommand.Quoted(key.Span[Namespaces.Length..])} --to REVISION"])}");
         }
 
-        string only = list.Revisions is [var single] ? $"--only {single.Stamp.Revision}" : "--only REVISION";
+        string only = list.Count == 1 ? $"--only {list.Revisions.First().Stamp.Revision}" : "--only REVISION";
         output.Line("To see what one revision did, and to undo it:");
         foreach (string command in (string[])["diff", "rollback"])
             output.Line($"  {UndoCommand.Text(globals, command, Bytes.Of(prefix).Span, [.. _selector.FilterWords, only])}");

@@ -23,7 +23,7 @@ internal static class HistoryReports
         output.Line(heading);
         output.Line(list.From is { } from ? $"Points: {from} to {list.To}" : $"Point: {list.To}");
         output.Line();
-        if (list.Revisions.Count == 0)
+        if (list.Count == 0)
         {
             output.Line(NoChanges(list));
             return;
@@ -47,7 +47,7 @@ internal static class HistoryReports
             head.Name("error").Text(lack);
         output.Write(head.Name("revisions").BeginArray().ToString());
         foreach ((int index, ListedRevision revision) in list.Revisions.Index())
-            output.Write($"{(index > 0 ? "," : "")}{Json(revision)}");
+            WriteJson(output, revision, isFirst: index == 0);
         output.Line("]}");
     }
 
@@ -56,26 +56,32 @@ internal static class HistoryReports
     {
         Stamp stamp = revision.Stamp;
         string[] start = [$"{stamp.Revision}", stamp.Time is { } time ? PastText.Second(time) : "(unknown)", PastText.Author(stamp)];
+        long[] unlisted = [.. revision.Counts];
         foreach ((ChangeKind kind, ByteString key) in revision.Keys)
+        {
+            unlisted[(int)kind]--;
             yield return [.. start, PastText.Word(kind), PrintedText.Name(key.Span)];
+        }
+
         foreach (ChangeKind kind in ChangePlan.Kinds)
         {
-            if (revision.CountOf(kind) - revision.Keys.Count(each => each.Kind == kind) is > 0 and long more)
+            if (unlisted[(int)kind] is > 0 and long more)
                 yield return [.. start, PastText.Word(kind), $"... and {more:N0} more (--show=0 lists all)"];
         }
     }
 
-    private static string Json(ListedRevision revision)
+    /// <summary>One revision may have millions of keys, so each is written by itself.</summary>
+    private static void WriteJson(OutputWriter output, ListedRevision revision, bool isFirst)
     {
         GoJsonWriter json = new();
         json.BeginObject().Name("revision").Number(revision.Stamp.Revision);
         if (revision.Stamp.Time is { } time)
             json.Name("time").Text(PastText.Millisecond(time));
         PastText.WriteAuthor(json, revision.Stamp);
-        json.Name("count").Number(revision.Count).Name("changes").BeginArray();
-        foreach ((ChangeKind kind, ByteString key) in revision.Keys)
-            json.BeginObject().Name("kind").Text(PastText.Word(kind)).Name("key").Bytes(key.Span).EndObject();
-        return json.EndArray().EndObject().ToString();
+        output.Write($"{(isFirst ? "" : ",")}{json.Name("count").Number(revision.Count).Name("changes").BeginArray()}");
+        foreach ((int index, (ChangeKind kind, ByteString key)) in revision.Keys.Index())
+            output.Write($"{(index > 0 ? "," : "")}{new GoJsonWriter().BeginObject().Name("kind").Text(PastText.Word(kind)).Name("key").Bytes(key.Span).EndObject()}");
+        output.Write("]}");
     }
 
     /// <summary>Speaks only of the revisions that were read.</summary>

@@ -1,5 +1,4 @@
 using Tenet.Client.Past.Plans;
-using Tenet.Client.Past.Reading;
 using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
@@ -12,9 +11,6 @@ namespace Tenet.Ctl.Undoing;
 /// <summary><c>rollback</c></summary>
 internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
 {
-    /// <summary>Keeps a printed command below the 4,096 characters that a terminal takes in one line.</summary>
-    private const int UndoRangesMax = 150;
-
     private readonly SelectorFlags _selector = new(flags) { SinceAlias = flags.Text("to", "", "the state to go back to: a revision, a time, how long ago it was, or a point") };
     private readonly Flag<bool> _all = flags.Switch("all", false, "roll back all keys of the cluster, instead of a prefix");
     private readonly Flag<bool> _keepLeased = flags.Switch("keep-leased", false, "neither change nor delete keys that have a lease");
@@ -76,10 +72,11 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
             NeedsStoppedControllers = rollback.NeedsStoppedControllers,
             HasStoppedControllers = _controllersStopped.Value,
             OnlyWarnsOfControllers = IsPlainForm(selection),
-            WayBack = outcome => WayBackOf(outcome, prefix, selection),
+            Prefix = Bytes.Of(prefix),
+            KeyWords = _selector.KeyWords,
         });
-        if (rollback.Omissions.HasUnknownAuthors)
-            throw new CommandException(ExitCode.Error, Omissions.UnknownAuthors);
+        if (rollback.Omissions.UnknownAuthors is { } unknown)
+            throw unknown.ToCommandException();
 
         // A mistyped name or revision must not look like a mistake that is undone.
         bool isAimed = !selection.IsAllSince || !_selector.IsPrefix;
@@ -96,21 +93,6 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
             return $"Rollback of {(prefix.Length == 0 && _selector.IsPrefix ? "ALL keys" : keys)} to {rollback.From.Describe()}";
         string period = selection.Only is null ? $" after {rollback.From.Describe()} up to {rollback.To.Describe()}" : "";
         return $"Rollback of the {SelectorFlags.DescribeChanges(selection)}{period}, for {keys}";
-    }
-
-    /// <summary>An aimed rollback is undone by its own revisions, so that this too keeps what others write.</summary>
-    private WayBack WayBackOf(PlanOutcome outcome, string prefix, Selection selection)
-    {
-        if (selection.IsAllSince && _selector.IsPrefix)
-            return WayBack.To(outcome.RevisionBefore, [Bytes.Of(prefix)], globals);
-        string[] lines = [.. outcome.Revisions.Parts(UndoRangesMax).Select(part => Line("rollback", $"--only {part}"))];
-        if (!outcome.HasLostAnswers)
-            return new("To undo this", string.Join('\n', lines));
-        return new(
-            "To undo this, except for writes whose answer was lost. `history` shows their revisions",
-            string.Join('\n', lines.Append(Line("history", $"--since {outcome.RevisionBefore} --limit 0 --show 1"))));
-
-        string Line(string command, string changes) => UndoCommand.Text(globals, command, Bytes.Of(prefix).Span, [.. _selector.KeyWords, changes]);
     }
 
     /// <summary>An unset variable in a script gives an empty prefix, which must not mean all keys.</summary>

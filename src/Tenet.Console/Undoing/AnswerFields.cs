@@ -76,8 +76,8 @@ internal static class AnswerFields
         json.WriteStartArray("omissions");
         if (omissions.IsRestricted)
             json.WriteStringValue(Omissions.Restriction);
-        if (omissions.HasUnknownAuthors)
-            json.WriteStringValue(Omissions.UnknownAuthors);
+        if (omissions.UnknownAuthors is { } unknown)
+            json.WriteStringValue(unknown.Message);
         json.WriteEndArray();
     }
 

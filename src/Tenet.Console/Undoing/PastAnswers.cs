@@ -49,7 +49,7 @@ internal static class PastAnswers
 
     public static async Task HistoryAsync(PageRequest request, ClusterLink link, AnswerLines lines)
     {
-        ChangeList list = await ChangeList.ReadAsync(link, request.Selection(), ListedRevisions, ListedKeys);
+        using ChangeList list = await ChangeList.ReadAsync(link, request.Selection(), ListedRevisions, ListedKeys);
         await lines.EndAsync(link.ClusterId, json =>
         {
             json.WriteObjects("revisions", list.Revisions, revision => WriteRevision(json, revision));

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Tenet.Client;
-using Tenet.Client.Past.Plans;
 using Tenet.Ctl.Changes;
 using Tenet.Protocol.Authpb;
 
@@ -181,15 +180,19 @@ public sealed class RollbackTests
     }
 
     [Theory]
-    [InlineData("/app/x1 /team/x2 /app/x3", "/app/x /team/x2")]
-    [InlineData("foo /b foot foo/x", "foo /b")]
-    [InlineData("/0 /1 /2 /3 /4 /5 /6 /7 /8 /9 /a/x", "/")]
-    public void The_undo_of_an_import_covers_its_keys_and_little_else(string keys, string prefixes)
+    [InlineData("""{"APP": "1", "DB": "2", "PORT": "3"}""", "rollback --only 3")]
+    [InlineData("""{"/app/db/host": "1", "/app/dns": "2"}""", "rollback /app/ --only 3")]
+    [InlineData("""{"/a/\u0000/x": "1"}""", "rollback /a/ --only 3")]
+    public async Task The_undo_of_an_import_takes_back_only_the_import(string file, string undo)
     {
-        CoveringPrefixes covering = new();
-        foreach (string key in keys.Split(' '))
-            covering.Add(Google.Protobuf.ByteString.CopyFromUtf8(key));
-        Assert.Equal(prefixes, string.Join(' ', covering.All.Select(static prefix => prefix.ToStringUtf8())));
+        using TemporaryDirectory scratch = new();
+        await File.WriteAllTextAsync(scratch["keys.json"], file);
+        await using Stage stage = await Stage.StartAsync();
+        await stage.PutAsync("/app/dns", "old");
+        ToolRun run = (await stage.RunAsync($"import {scratch["keys.json"]} --yes")).Says(0, $" {undo}\n");
+        await stage.PutAsync("/app/order", "paid");
+        (await Stage.RunAsync([.. run.Undo, "--yes"])).Says(0);
+        Assert.Equal(["/app/dns=old", "/app/order=paid"], await stage.KeysAsync());
     }
 
     [Theory]

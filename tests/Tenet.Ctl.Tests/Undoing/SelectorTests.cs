@@ -23,7 +23,7 @@ public sealed class SelectorTests
         using RealEtcd etcd = new(scratch["etcd"]);
         await using Stage stage = new(etcd.ClientUrl);
         await UndoOneMistakeAsync(stage, "(unknown)");
-        (await stage.RunAsync("rollback --since 1 --author ann --yes")).Says(1, "Nothing to write.", "whose author this member does not know");
+        (await stage.RunAsync("rollback --since 1 --author ann --yes")).Says(1, "Nothing to write.", "the authors of some changes are not known: this endpoint is etcd");
 
         long compacted = await stage.DeleteAsync("/a/");
         await stage.PutAsync("/a/last", "v");

@@ -9,6 +9,9 @@ namespace Tenet.Client.Past.Changes;
 /// <param name="AuthorName">The user, or the name in the client's certificate; empty for the other kinds.</param>
 internal sealed record Stamp(long Revision, DateTimeOffset? Time = null, Author.Types.Kind AuthorKind = Author.Types.Kind.Unknown, string AuthorName = "")
 {
+    /// <summary>True if the keys went with their lease, and no client is known to have revoked it.</summary>
+    public bool IsEndOfLease => AuthorKind is Author.Types.Kind.LeaseExpired or Author.Types.Kind.LeaseEnded;
+
     /// <summary>The kind of author in words.</summary>
     public string AuthorKindText => AuthorKind switch
     {

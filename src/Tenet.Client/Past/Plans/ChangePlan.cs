@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Tenet.Client.Past.Changes;
 using Tenet.Protocol.Etcdserverpb;
 using Pair = Tenet.Protocol.Mvccpb.KeyValue;
@@ -11,7 +10,6 @@ namespace Tenet.Client.Past.Plans;
 internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance = null) : IDisposable
 {
     private readonly ChangeSpool[] _spools = [new(allowance), new(allowance), new(allowance)];
-    private readonly CoveringPrefixes _written = new();
 
     /// <summary>The kinds that write, in the usual order of writing. Deletions come last, so that a run that is interrupted has lost least.</summary>
     public static IReadOnlyList<ChangeKind> Kinds { get; } = [ChangeKind.Create, ChangeKind.Change, ChangeKind.Delete];
@@ -30,9 +28,6 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
 
     /// <summary>The size of the keys and values to write.</summary>
     public long Bytes { get; private set; }
-
-    /// <summary>A few prefixes that cover the keys to write.</summary>
-    public IReadOnlyList<ByteString> Prefixes => _written.All;
 
     /// <summary>What the preview points out. A command may add its own.</summary>
     public List<KeyNote> Notes { get; } =
@@ -56,7 +51,6 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
 
         if (live is { Lease: not 0 } && wanted is not { Lease: not 0 })
             Notes[wanted is null ? 0 : 1].Add(change.Key);
-        _written.Add(change.Key);
         Bytes += wanted?.CalculateSize() ?? change.Key.Length;
         Pair? guard = live is null || KeepsLiveValues ? live : new() { Key = live.Key, ModRevision = live.ModRevision };
         _spools[(int)kind].Add(new(guard, wanted) { FreesSpace = wanted is null || wanted.Value.Length < live?.Value.Length });

@@ -227,7 +227,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
             {
                 TxnResponse response = await calls.UnaryAsync(KvMethods.Txn, request, options, CancellationToken.None);
                 if (response.Succeeded)
-                    CountWritten(batch, response.Header);
+                    CountWritten(batch, response.Header.Revision);
                 CheckCluster(response.Header);
                 return response.Succeeded;
             }
@@ -245,11 +245,18 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     /// <summary>Reads the keys of a transaction that did not succeed, counts those that have changed, and returns the others.</summary>
     private async Task<Change[]> SortOutAsync(Change[] batch)
     {
-        List<KeyState> states = [];
+        List<(KeyState State, long ModRevision)> reads = [];
         foreach (Change[] some in batch.Chunk(ReadsAtOnce))
-            states.AddRange(await Task.WhenAll(some.Select(ReadAsync)));
+            reads.AddRange(await Task.WhenAll(some.Select(ReadAsync)));
+        List<KeyState> states = reads.ConvertAll(static read => read.State);
         bool mayBeWritten = _inDoubt.Length > 0 && !ShowsNoWrite(batch, states);
         _inDoubt = [];
+        if (mayBeWritten && RevisionOfWrite(reads) is { } revision)
+        {
+            CountWritten(batch, revision);
+            return [];
+        }
+
         List<Change> rest = [];
         foreach ((Change change, KeyState state) in batch.Zip(BySteps(batch, states)))
         {
@@ -289,7 +296,14 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         return states.Contains(KeyState.AsPreviewed) && !states.Contains(KeyState.AsPlanned);
     }
 
-    private async Task<KeyState> ReadAsync(Change change)
+    /// <summary>Keys that are all as planned show the revision of their transaction, unless it has only deleted.</summary>
+    private static long? RevisionOfWrite(List<(KeyState State, long ModRevision)> reads)
+    {
+        long[] revisions = [.. reads.Select(static read => read.ModRevision).Where(static revision => revision != 0).Distinct()];
+        return revisions is [long only] && reads.TrueForAll(static read => read.State == KeyState.AsPlanned) ? only : null;
+    }
+
+    private async Task<(KeyState State, long ModRevision)> ReadAsync(Change change)
     {
         RangeResponse response = await calls.UnaryAsync(KvMethods.Range, new() { Key = change.Key }, options, CancellationToken.None);
         CheckCluster(response.Header);
@@ -297,8 +311,8 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
             _revision = response.Header.Revision;
         Pair? live = response.Kvs.FirstOrDefault();
         if (GuardOf(live) == GuardOf(change.Before))
-            return KeyState.AsPreviewed;
-        return Change.AreEqual(live, change.After) ? KeyState.AsPlanned : KeyState.Other;
+            return (KeyState.AsPreviewed, GuardOf(live));
+        return (Change.AreEqual(live, change.After) ? KeyState.AsPlanned : KeyState.Other, GuardOf(live));
     }
 
     /// <summary>Writes the halves of a transaction that was refused, until the key that causes it is alone.</summary>
@@ -341,12 +355,12 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         return [.. byEnd[false].SelectMany(static step => step)];
     }
 
-    private void CountWritten(Change[] batch, ResponseHeader header)
+    private void CountWritten(Change[] batch, long revision)
     {
         _inDoubt = [];
-        _revision = header.Revision - 1;
-        _outcome.Revisions.Add(header.Revision, header.Revision);
-        Array.ForEach(batch, change => CountDone(change, header.Revision));
+        _revision = revision - 1;
+        _outcome.Revisions.Add(revision, revision);
+        Array.ForEach(batch, change => CountDone(change, revision));
     }
 
     private void CountDone(Change change, long revision)

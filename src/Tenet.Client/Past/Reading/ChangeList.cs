@@ -2,7 +2,6 @@ using Tenet.Client.Calls;
 using Tenet.Client.Past.Changes;
 using Tenet.Client.Past.Moments;
 using Tenet.Client.Past.Selecting;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Mvccpb;
 using Tenet.Protocol.Tenetpb;
 
@@ -12,7 +11,7 @@ namespace Tenet.Client.Past.Reading;
 /// The latest revisions that have selected changes, newest first. Members send changes oldest first, so it goes back in steps that grow, and reads the
 /// archive only for what is still wanted.
 /// </summary>
-internal sealed class ChangeList
+internal sealed class ChangeList : IDisposable
 {
     /// <summary>The most revisions that one list holds.</summary>
     public const int RevisionsMax = 1_000_000;
@@ -27,17 +26,27 @@ internal sealed class ChangeList
     private readonly ChangeReader _reader;
     private readonly int _revisionsMax;
     private readonly long _keysMax;
-    private readonly List<ListedRevision> _revisions = [];
+    private readonly RevisionSpool _revisions;
+    private RevisionTimes _times = new();
     private bool _hasUnknownAuthors;
 
     /// <summary>The start, if its time is one whose revision nobody knows, such as one before the cluster began.</summary>
     private DateTimeOffset? _earliest;
     private long _start = 1;
 
-    private ChangeList(ClusterLink link, Selection selection, PastPoint to, int revisionsMax, long keysMax) =>
+    private ChangeList(ClusterLink link, Selection selection, PastPoint to, int revisionsMax, long keysMax)
+    {
         (_selection, _reader, To, Reached, _revisionsMax, _keysMax) = (selection, new(link, selection.Keys), to, to.Revision, revisionsMax, keysMax);
+        _revisions = new(revisionsMax, mayUseFile: link.Allowance is null);
+    }
 
-    public IReadOnlyList<ListedRevision> Revisions => _revisions;
+    public ulong ClusterId { get; private init; }
+
+    /// <summary>The number of revisions.</summary>
+    public int Count => _revisions.Count;
+
+    /// <summary>They are read again for each enumeration.</summary>
+    public IEnumerable<ListedRevision> Revisions => Enumerable.Range(0, Count).Select(At);
 
     /// <summary>Null if the selection has no start, or that is not known.</summary>
     public PastPoint? From { get; private set; }
@@ -56,7 +65,10 @@ internal sealed class ChangeList
     /// <summary>Why older changes cannot be read; null if they were not asked for.</summary>
     public string? Lack { get; private set; }
 
-    public Omissions Omissions => new(_reader.IsRestricted, _hasUnknownAuthors);
+    /// <summary>Null unless the list does not reach the start that was asked for, and the limit is not the reason.</summary>
+    public UndoException? Gap => Lack is null || _selection.Start is null ? null : new($"the list is complete only after revision {Reached}: {Lack}");
+
+    public Omissions Omissions => _reader.Omitted(_hasUnknownAuthors);
 
     /// <summary>A longer key is only counted.</summary>
     private int KeyBytesMax { get; init; }
@@ -74,14 +86,40 @@ internal sealed class ChangeList
         PointFinder points = new(link, selection.Keys, await link.HeaderAsync(selection.Keys));
         ChangeList list = new(link, selection, await points.FindAsync(selection.End), Math.Min(revisionsMax, RevisionsMax), keysMax)
         {
+            ClusterId = link.ClusterId,
             KeyBytesMax = link.Allowance is null ? int.MaxValue : 4096,
         };
-        if (selection.Start is { } start)
-            await list.FindStartAsync(points, start);
-        await list.ReadLiveAsync();
-        await list.ReadArchiveAsync();
-        await list.FindTimesAsync(link);
-        return list;
+        try
+        {
+            await list.FillAsync(link, points);
+            return list;
+        }
+        catch
+        {
+            list.Dispose();
+            throw;
+        }
+    }
+
+    public void Dispose() => _revisions.Dispose();
+
+    private ListedRevision At(int index)
+    {
+        ListedRevision listed = _revisions[index];
+        return listed.Stamp.Time is null ? listed with { Stamp = listed.Stamp with { Time = _times.Of(listed.Stamp.Revision) } } : listed;
+    }
+
+    private async Task FillAsync(ClusterLink link, PointFinder points)
+    {
+        if (_selection.Start is { } start)
+            await FindStartAsync(points, start);
+        await ReadLiveAsync();
+        await ReadArchiveAsync();
+
+        // An older Tenet tells times apart from the changes.
+        _times = await RevisionTimes.AskAsync(link, Revisions.Where(static each => each.Stamp.Time is null).Select(static each => each.Stamp.Revision));
+        if (_earliest is not null)
+            KeepWhatIsAfterStart();
     }
 
     private async Task FindStartAsync(PointFinder points, PastMoment start)
@@ -90,7 +128,7 @@ internal sealed class ChangeList
         {
             From = await points.FindAsync(start);
         }
-        catch (UndoException unknown) when (unknown.InnerException is CallException { Code: StatusCode.OutOfRange })
+        catch (UndoException unknown) when (unknown.IsUnknownTime)
         {
             _earliest = start.Time;
             return;
@@ -135,22 +173,12 @@ internal sealed class ChangeList
 
     private async Task StepBackAsync(ChangesRequest period)
     {
-        LinkedList<ListedRevision> found = [];
-        long dropped = 0;
         long after = await _reader.ReadAsync(new(period) { UntilRevision = Reached }, (stamp, change) =>
         {
-            if (!IsSelected(stamp, change))
-                return;
-            if (found.First?.Value.Stamp.Revision != stamp.Revision)
-                found.AddFirst(new ListedRevision(stamp));
-            found.First!.Value.Add(change, change.Kv.Key.Length <= KeyBytesMax ? _keysMax : 0);
-            if (_revisions.Count + found.Count <= _revisionsMax)
-                return;
-            dropped = found.Last!.Value.Stamp.Revision;
-            found.RemoveLast();
+            if (IsSelected(stamp, change))
+                _revisions.Add(stamp, change, change.Kv.Key.Length <= KeyBytesMax ? _keysMax : 0);
         });
-        Reached = Math.Max(after, dropped);
-        _revisions.AddRange(found.Where(each => each.Stamp.Revision > Math.Max(_start, Reached)));
+        Reached = Math.Max(after, _revisions.EndStep(Math.Max(_start, after)));
     }
 
     private bool IsSelected(Stamp stamp, Event change)
@@ -162,11 +190,20 @@ internal sealed class ChangeList
         return isSelected == true;
     }
 
-    /// <summary>An older Tenet tells times apart from the changes.</summary>
-    private async Task FindTimesAsync(ClusterLink link)
+    /// <summary>A revision without a time is after the start only if an older one is. The others are in doubt, and a list must not pass them off as selected.</summary>
+    private void KeepWhatIsAfterStart()
     {
-        List<ListedRevision> untimed = _revisions.FindAll(static each => each.Stamp.Time is null);
-        RevisionTimes times = await RevisionTimes.AskAsync(link, untimed.Select(static each => each.Stamp.Revision));
-        untimed.ForEach(each => each.Stamp = each.Stamp with { Time = times.Of(each.Stamp.Revision) });
+        int certain = Count;
+        while (certain > 0 && !(At(certain - 1).Stamp.Time >= _earliest))
+            certain--;
+        if (certain == Count)
+            return;
+        Stamp newestCut = At(certain).Stamp;
+        _revisions.Keep(certain);
+        Reached = newestCut.Revision;
+        if (newestCut.Time is null)
+            Lack = $"no member that answers knows the time of that revision, so it may be before '{_selection.Start!.Text}'. Start from a revision instead";
+        else
+            (_start, Lack) = (Reached, null);
     }
 }

@@ -12,12 +12,24 @@ namespace Tenet.Client.Past.Reading;
 internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
 {
     private long _count;
+    private bool _isRestricted;
 
-    /// <summary>True if the user may read only some of the keys, so that changes may be missing.</summary>
-    public bool IsRestricted { get; private set; }
+    /// <summary>Why the member had no record of some revisions; null if it has not said.</summary>
+    private string? _lack;
+
+    /// <summary>The refusal of an endpoint that keeps no authors.</summary>
+    private CallException? _unsupported;
 
     /// <summary>Returns true once the caller needs no more changes from a member that knows no authors.</summary>
     public Func<bool> HasEnough { get; init; } = static () => false;
+
+    /// <summary>What a result lacks that was made from the changes so far.</summary>
+    /// <param name="missesAuthors">True if it needed an author that is not known.</param>
+    public Omissions Omitted(bool missesAuthors)
+    {
+        string reason = _unsupported is null ? _lack ?? "etcd or an older Tenet has not recorded them" : "this endpoint is etcd, an older Tenet or a gRPC proxy";
+        return new(_isRestricted, missesAuthors ? new($"the authors of some changes are not known: {reason}. Those changes cannot be selected by author, only by revision", _unsupported) : null);
+    }
 
     /// <summary>Passes each change on, once.</summary>
     /// <param name="period">The request without its keys. It has a last revision.</param>
@@ -36,6 +48,7 @@ internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
         }
         catch (CallException refusal) when (refusal.Code == StatusCode.Unimplemented)
         {
+            _unsupported = refusal;
             return await new WatchedChanges(link, request, change => Pass(new Stamp(change.Kv.ModRevision), change, take), HasEnough).ReadAsync();
         }
         catch (CallException refusal) when (!request.IsLiveOnly && refusal.Code is StatusCode.FailedPrecondition or StatusCode.OutOfRange or StatusCode.Aborted)
@@ -50,7 +63,8 @@ internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
         try
         {
             ChangesResponse last = await link.ReceiveAsync(calls, ClientMethod.Of(Routes.Changes), request, response => Pass(response, take));
-            IsRestricted |= last.IsRestricted;
+            _isRestricted |= last.IsRestricted;
+            _lack = last.Lack.Length > 0 ? last.Lack : _lack;
             return last.AfterRevision;
         }
         catch (CallException failure) when (_count > countBefore)

@@ -32,7 +32,7 @@ internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDispo
     /// <summary>The keys with a change that may be selected, but whose author is not known.</summary>
     public IReadOnlyCollection<ByteString> InDoubt => _inDoubt;
 
-    /// <param name="looksAtLater">True to read on to the present, to find all keys that were written since.</param>
+    /// <param name="looksAtLater">True to read on to the present, to find all keys that were written since, and those that have expired.</param>
     /// <exception cref="UndoException">The changes are not known, cannot be read, or are too many.</exception>
     /// <exception cref="CallException">A call failed.</exception>
     public async Task<(ResponseHeader Header, PastState From, PastState To)> FindAsync(bool looksAtLater)
@@ -43,10 +43,17 @@ internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDispo
         long until = looksAtLater ? Math.Max(now.Revision, to.Revision) : to.Revision;
         await reader.ReadAsync(
             new() { AfterRevision = from.Revision, UntilRevision = until, ValuesUntilRevision = to.Revision },
-            (stamp, change) => Add(stamp, change, stamp.Revision <= to.Revision ? selection.Has(stamp, change) : false));
-        Omissions = new(reader.IsRestricted, _inDoubt.Count > 0);
+            (stamp, change) => Add(stamp, change, Judge(stamp, change)));
+        Omissions = reader.Omitted(_inDoubt.Count > 0);
         _values.Flush();
         return (now, await PastState.OfAsync(link, from), await PastState.OfAsync(link, to));
+
+        bool? Judge(Stamp stamp, Event change)
+        {
+            if (looksAtLater && IsExpiryOfRun(stamp, change))
+                return true;
+            return stamp.Revision <= to.Revision ? selection.Has(stamp, change) : false;
+        }
     }
 
     /// <summary>The runs in the order of their keys, and the older one first.</summary>
@@ -67,10 +74,13 @@ internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDispo
         ? throw new UndoException($"the member has not sent what revision {change.Kv.ModRevision} replaced. That revision may just have been compacted")
         : change.PrevKv;
 
+    /// <summary>An expiry is nobody's write. It belongs to the write that gave the key its lease, and is undone with that.</summary>
+    private bool IsExpiryOfRun(Stamp stamp, Event change) => stamp.IsEndOfLease && _latest.GetValueOrDefault(change.Kv.Key) is { IsOverwritten: false };
+
     private void Add(Stamp stamp, Event change, bool? isSelected)
     {
         ByteString key = change.Kv.Key;
-        if (_runs.Count + _inDoubt.Count >= RunsMax)
+        if (_runs.Count + _inDoubt.Count > RunsMax)
             throw new UndoException($"more than {RunsMax:N0} changes are selected. Choose a longer prefix or a shorter period");
         if (isSelected is null && _inDoubt.Add(key))
             link.Allowance?.Take(key.Length);

@@ -1,33 +1,15 @@
 using Google.Protobuf;
 using Tenet.Client.Past.Changes;
-using Tenet.Protocol.Mvccpb;
 
 namespace Tenet.Client.Past.Reading;
 
-/// <summary>The selected changes of one revision. It counts all of them, and keeps the first.</summary>
-internal sealed class ListedRevision(Stamp stamp)
+/// <summary>The selected changes of one revision.</summary>
+/// <param name="Stamp">Its time and author.</param>
+/// <param name="Counts">The number of changes of each kind.</param>
+/// <param name="Keys">The first changes. They can be read for as long as their list exists.</param>
+internal sealed record ListedRevision(Stamp Stamp, IReadOnlyList<long> Counts, IEnumerable<(ChangeKind Kind, ByteString Key)> Keys)
 {
-    private readonly long[] _counts = new long[Enum.GetValues<ChangeKind>().Length];
-    private readonly List<(ChangeKind Kind, ByteString Key)> _keys = [];
+    public long Count => Counts.Sum();
 
-    public Stamp Stamp { get; set; } = stamp;
-
-    public IReadOnlyList<(ChangeKind Kind, ByteString Key)> Keys => _keys;
-
-    public long Count => _counts.Sum();
-
-    public long CountOf(ChangeKind kind) => _counts[(int)kind];
-
-    public void Add(Event change, long keysMax)
-    {
-        ChangeKind kind = change switch
-        {
-            { Type: Event.Types.EventType.Delete } => ChangeKind.Delete,
-            { Kv.Version: 1 } => ChangeKind.Create,
-            _ => ChangeKind.Change,
-        };
-        _counts[(int)kind]++;
-        if (_keys.Count < keysMax)
-            _keys.Add((kind, change.Kv.Key));
-    }
+    public long CountOf(ChangeKind kind) => Counts[(int)kind];
 }

@@ -16,6 +16,9 @@ namespace Tenet.Client.Past.Reading;
 /// <param name="now">The header of a read that has just been made.</param>
 internal sealed class PointFinder(ClusterLink link, KeySelector keys, ResponseHeader now)
 {
+    /// <summary>Revision 1 is the empty store.</summary>
+    private const long FirstWrite = 2;
+
     /// <summary>The clocks of two members are taken to differ by less.</summary>
     private static readonly TimeSpan SkewMax = TimeSpan.FromMinutes(1);
 
@@ -45,7 +48,7 @@ internal sealed class PointFinder(ClusterLink link, KeySelector keys, ResponseHe
     {
         PastMoment start = selection.Start ?? throw new UndoException("the changes have no beginning: name a revision or a period") { IsBadRequest = true };
         PastPoint? end = selection.End is null ? null : await FindAsync(selection.End);
-        PastPoint from = await JustBeforeAsync(selection.Only) ?? await FindAsync(start);
+        PastPoint from = await JustBeforeAsync(selection.Only) ?? await FindStartAsync(start, selection);
         PastPoint to = end ?? await OfRevisionAsync(Math.Max(now.Revision, from.Revision));
         RequireOrder(from, to);
         return (from, to);
@@ -67,6 +70,26 @@ internal sealed class PointFinder(ClusterLink link, KeySelector keys, ResponseHe
     private static Moment MessageOf(DateTimeOffset time) => new() { UnixNanos = Nanos(time - DateTimeOffset.UnixEpoch) };
 
     private static long Nanos(TimeSpan span) => Math.Clamp(span.Ticks, 0, long.MaxValue / TimeSpan.NanosecondsPerTick) * TimeSpan.NanosecondsPerTick;
+
+    /// <summary>
+    /// The changes since a time before the first write are all changes. A whole period does not begin there, because a mistyped time would then
+    /// roll keys back to the empty store.
+    /// </summary>
+    private async Task<PastPoint> FindStartAsync(PastMoment start, Selection selection)
+    {
+        try
+        {
+            return await FindAsync(start);
+        }
+        catch (UndoException unknown) when (unknown.IsUnknownTime && !selection.IsWholePeriod)
+        {
+            TimesOfResponse first = await link.CallAsync(ClientMethod.Of(Routes.TimesOf), new TimesOfRequest { Revisions = { FirstWrite } });
+            DateTimeOffset? time = start.Ago is { } ago ? Stamp.TimeOf(first.NowUnixNanos) - ago : start.Time;
+            if (first.UnixSeconds is [> 0 and long second] && time <= DateTimeOffset.FromUnixTimeSeconds(second))
+                return new(now.ClusterId, FirstWrite - 1);
+            throw;
+        }
+    }
 
     /// <summary>The last state before some revisions. It has the changes of users since the revision before, so a restore to it loses nothing else.</summary>
     /// <returns>Null if the entry is not known.</returns>

@@ -13,6 +13,8 @@ internal sealed partial class RevisionSet
 
     public long Last => _runs[^1].Last;
 
+    public IEnumerable<long> All => _runs.SelectMany(static run => Enumerable.Range(0, checked((int)(run.Last - run.First + 1))).Select(offset => run.First + offset));
+
     /// <exception cref="FormatException">The text is no such list. The message says what to type.</exception>
     public static RevisionSet Parse(string text)
     {
@@ -21,6 +23,14 @@ internal sealed partial class RevisionSet
         RevisionSet set = new();
         foreach ((long first, long last) in text.Split(',', StringSplitOptions.TrimEntries).Select(part => RangeOf(part, text)).Order())
             set.Add(first, last);
+        return set;
+    }
+
+    public static RevisionSet Of(IEnumerable<long> revisions)
+    {
+        RevisionSet set = new();
+        foreach (long revision in revisions.Order())
+            set.Add(revision, revision);
         return set;
     }
 

@@ -87,14 +87,17 @@ internal sealed class MemberRequests
 
     /// <summary>Waits for work of the member's loops, which never ends if the member stops before.</summary>
     /// <exception cref="RefusalException">The member stops.</exception>
-    public async Task WaitAsync(Task work, CallContext context)
+    public Task WaitAsync(Task work, CallContext context) => WaitAsync(work, context.Cancellation);
+
+    /// <inheritdoc cref="WaitAsync(Task, CallContext)"/>
+    public async Task WaitAsync(Task work, CancellationToken cancellation)
     {
-        using Deadline deadline = new(_member.Clock, Timeout.InfiniteTimeSpan, context.Cancellation, _member.StoppingToken);
+        using Deadline deadline = new(_member.Clock, Timeout.InfiniteTimeSpan, cancellation, _member.StoppingToken);
         try
         {
             await work.WaitAsync(deadline.Token);
         }
-        catch (OperationCanceledException) when (!context.Cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw deadline.Refusal.ToException();
         }
