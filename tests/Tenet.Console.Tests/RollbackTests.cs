@@ -83,7 +83,7 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
         await window.OpenRollbackAsync("/app/", "");
         (string When, string Reason)[] cases =
         [
-            ("soon", "'soon' is not a time"), ("3 hours ago", "It knows the times from"),
+            ("soon", "'soon' is not a time"), ("3 hours ago", "This one knows the times from"),
             ("2026-02-30", "is not a time"), ("99", "Revision 99 is in the future"), ("2", "Revision 2 has been compacted, and "),
         ];
         foreach ((string when, string reason) in cases)

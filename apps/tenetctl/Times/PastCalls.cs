@@ -11,7 +11,7 @@ using Tenet.Undo.Moments;
 
 namespace Tenet.Ctl.Times;
 
-/// <summary>Connects a command to <c>Tenet.Undo</c>: its flags, its endpoints, its progress line and its exit codes.</summary>
+/// <summary>Connects a command to the reading of the past: its flags, its endpoints, its progress line and its exit codes.</summary>
 internal static class PastCalls
 {
     /// <summary>Reads a flag's text. Null if the flag is not given.</summary>

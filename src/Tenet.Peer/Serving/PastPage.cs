@@ -5,7 +5,7 @@ using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Peer.Serving;
 
-/// <summary>Tells a peer when revisions were written and by whom (docs/spec/consensus.md, 4.8). Only Tenet has this path.</summary>
+/// <summary>Tells a peer when revisions were written and by whom (docs/spec/consensus.md, 4.3). Only Tenet has this path.</summary>
 internal static class PastPage
 {
     public const string Path = "/members/past";

@@ -1,6 +1,8 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Tenet.Client.Past.Moments;
+using Tenet.Hosting;
 using Tenet.Protocol.Authpb;
 using Tenet.Undo.Selecting;
 
@@ -110,6 +112,59 @@ public sealed class SelectorTests
         await stage.PutAsync("/b/late", "v");
         (await stage.RunAsync("history /b/ --until 600")).Says(0, "No changes in revisions 501 to 600.");
         (await stage.RunAsync("history /b/ --until 500")).Says(0, "No revision of this period was read.");
+    }
+
+    [Fact]
+    public async Task A_list_is_exact_after_many_megabytes_of_changes_have_passed_through_it()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        string[] keys = [.. Enumerable.Range(0, 60).Select(static i => $"/a/{i:00}{new string('k', 200_000)}")];
+        foreach (string key in keys)
+            await stage.PutAsync(key, "v");
+        long deleted = await stage.DeleteAsync("/a/");
+
+        Assert.Equal([(deleted, keys[0]), (deleted - 1, keys[^1]), (deleted - 2, keys[^2])], await ListAsync("--limit 3 --show 1"));
+        Assert.Equal([.. keys.Select(key => (deleted, key)), .. keys.Select(static (key, i) => (i + 2L, key)).Reverse()], await ListAsync("--limit 0 --show 0"));
+
+        async Task<(long, string)[]> ListAsync(string flags) =>
+        [
+            .. from revision in JsonElement.Parse((await stage.RunAsync($"history -w json {flags}")).Says(0).Out).GetProperty("revisions").EnumerateArray()
+               from change in revision.GetProperty("changes").EnumerateArray()
+               select (revision.GetProperty("revision").GetInt64(), Encoding.UTF8.GetString(change.GetProperty("key").GetBytesFromBase64())),
+        ];
+    }
+
+    [Fact]
+    public async Task A_time_selects_no_change_whose_own_time_nobody_knows()
+    {
+        using TemporaryDirectory scratch = new();
+        await using (Stage before = await StartAsync())
+            await before.FillAsync(5);
+        File.Delete(Path.Combine(scratch["data"], "member", "times"));
+        File.Delete(Path.Combine(scratch["data"], "member", "journal"));
+        await using Stage stage = await StartAsync();
+        await stage.PutAsync("/b/new", "v");
+
+        Assert.DoesNotContain("/a/", (await stage.RunAsync("history --since 1h")).Says(1, "/b/new", "complete only after revision 6", "may be before '1h'").Out, StringComparison.Ordinal);
+        (await stage.RunAsync("rollback /a/ --since 1h --deletions --yes")).Says(1, "no member that answers knows the revision at");
+        (await stage.RunAsync("rollback --since 1 --author ann --yes")).Says(1, "no member has recorded them, and this member has no archive");
+
+        Task<Stage> StartAsync() => Stage.StartAsync(host: options => TenetOptions.InProcess(scratch["data"]) with
+        {
+            ListenClientUrls = options.ListenClientUrls,
+            Member = options.Member with { DataDirectory = scratch["data"], AdvertisePeerUrls = ["http://localhost:2380"], SnapshotCount = 2 },
+        });
+    }
+
+    [Fact]
+    public async Task A_time_before_the_first_write_selects_all_changes_but_is_no_state_to_go_back_to()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await stage.PutAsync("/a/k", "v");
+        await stage.DeleteAsync("/a/");
+        (await stage.RunAsync("rollback /a/ --since 1h --deletions --yes")).Says(0, "Created 1,");
+        (await stage.RunAsync("rollback /a/ --to 1h --yes")).Says(1, "no member that answers knows the revision at");
+        Assert.Equal(["/a/k=v"], await stage.KeysAsync());
     }
 
     [Fact]

@@ -14,7 +14,7 @@ using static Tenet.Server.Tests.Support.ChangeList;
 
 namespace Tenet.Server.Tests.Archiving;
 
-/// <summary>History/Changes. These members keep no times, so authors and times come from the archive.</summary>
+/// <summary>History/Changes. Most of these members keep no times, so authors and times come from the archive.</summary>
 public sealed class ChangesTests : ArchiveTestBase
 {
     [Fact]
@@ -105,6 +105,39 @@ public sealed class ChangesTests : ArchiveTestBase
         using (Damage(Catalog().Entries.First(static each => each.Last.Revision > 1).ToString(), new SeededRandom(1)))
             Assert.Equal(StatusCode.Aborted, Assert.Throws<RefusalException>(() => member.Run(damaged.ReadAsync(member.Member, Request(1), root))).Error.Code);
         Assert.Empty(damaged.Events);
+    }
+
+    [Fact]
+    public void Live_changes_that_no_member_has_recorded_get_their_authors_from_the_archive_as_far_as_it_reaches()
+    {
+        static MemberOptions Configure(MemberOptions options) => options with { ClientCertAuth = true, SnapshotCount = 2 };
+        using (TestMember unarchived = TestMember.Started(Disk, Configure))
+            PutAs(unarchived, "early");
+        using (TestMember unrecorded = Started(Store, Configure))
+        {
+            unrecorded.RunFor(Interval);
+            PutAs(unrecorded, "ann", "bob", "ann", "job");
+            unrecorded.RunFor(2 * Interval);
+        }
+
+        using TestMember member = TestMember.Started(Disk, Configure, replace: environment => environment with { Archive = Store, KeepsTimes = true });
+        PutAs(member, "late");
+        ChangeList all = Of(member, new ChangesRequest(Request(1)) { IsLiveOnly = true });
+        Assert.Equal(["Unknown", "ann", "bob", "ann", "job", "late"], all.Authors);
+        Assert.Equal("no member has recorded them, and the archive begins later", all.Responses[^1].Lack);
+        Assert.All(all.Revisions[1..], static each => Assert.NotEqual(0, each.UnixNanos));
+        ChangeList some = Of(member, Request(3, 5));
+        Assert.Equal(("bob ann", ""), (string.Join(' ', some.Authors), some.Responses[^1].Lack));
+
+        static void PutAs(TestMember member, params string[] authors)
+        {
+            foreach (string author in authors)
+            {
+                using TestCall call = new() { Name = author };
+                member.Run(member.Member.Kv.Put(TestMember.PutRequest("k", author), call));
+                member.RunFor(TimeSpan.FromSeconds(2));
+            }
+        }
     }
 
     [Fact]

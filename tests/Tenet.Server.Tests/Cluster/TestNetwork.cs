@@ -1,5 +1,6 @@
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Raft;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
@@ -300,6 +301,10 @@ internal sealed class TestNetwork(TimeProvider clock)
             At(url).SendDatabase(memberId, index);
             return Task.CompletedTask;
         }
+
+        public Task<PeerPastResponse> GetPastAsync(string url, PeerPastRequest request, CancellationToken cancellation) => network.Kind == PeerKind.Tenet
+            ? CallAsync(url, member => new ValueTask<PeerPastResponse>(member.GetPastAsync(request, cancellation)), cancellation)
+            : throw new PeerRequestException($"{url}: status 404");
 
         private Task HangAsync(string url, CancellationToken cancellation) =>
             network.Hanging.Contains(url) ? new TaskCompletionSource().Task.WaitAsync(cancellation) : Task.CompletedTask;

@@ -182,7 +182,15 @@ public sealed class AuthorTests
 
         foreach (ClusterMemberUnderTest member in cluster.Members)
         {
-            string[] authors = Changes(cluster, member).Authors;
+            cluster.Network.Kind = Peers.PeerKind.Tenet;
+            Assert.Equal(writes.Select(static write => write.Author), Changes(cluster, member).Authors);
+            Assert.Equal(writes.Select(static write => write.Entry), writes.Select((_, i) => Ask(member, new() { Revision = i + 2 })!.Entry));
+
+            // Beside older members, each has only its own records.
+            cluster.Network.Kind = Peers.PeerKind.OlderTenet;
+            ChangeList own = Changes(cluster, member);
+            string[] authors = own.Authors;
+            Assert.Equal(authors.Contains("Unknown"), own.Responses[^1].Lack.StartsWith("no answer came from ", StringComparison.Ordinal));
             Assert.Equal(writes.Select((write, i) => write.Absent == member && authors[i] == "Unknown" ? "Unknown" : write.Author), authors);
             foreach ((int i, var write) in writes.Index())
             {

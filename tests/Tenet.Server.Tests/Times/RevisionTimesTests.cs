@@ -99,7 +99,7 @@ public sealed class RevisionTimesTests
     }
 
     [Fact]
-    public void A_time_that_is_not_known_is_refused_with_the_range_that_is()
+    public void A_time_comes_from_a_peer_that_has_it_and_is_otherwise_refused_with_the_range_that_is_known()
     {
         TestCluster cluster = Settled(3);
         ClusterMemberUnderTest leader = cluster.Leader;
@@ -112,9 +112,12 @@ public sealed class RevisionTimesTests
         follower.Start();
         cluster.Settle();
 
+        Assert.Equal((1, 2), (RevisionAt(cluster, follower, missed), RevisionAt(cluster, follower, missed + 1)));
+        Assert.Equal([missed, 0, missed], cluster.Run(follower.Running.CallAsync(Routes.TimesOf, new TimesOfRequest { Revisions = { 2, 3, 2 } }, cluster.Call)).UnixSeconds);
+        cluster.Network.Kind = Peers.PeerKind.OlderTenet;
         Assert.Matches(@"none after 2026-11-22T12:00:0\dZ and before 2026-11-22T12:00:[23]\dZ", Refusal(cluster, follower, At(missed)));
         Assert.Equal(1, RevisionAt(cluster, leader, missed));
-        Assert.Matches(@"It knows the times from 2026-11-22T12:00:0\dZ on$", Refusal(cluster, leader, At(missed - 3600)));
+        Assert.Matches(@"This one knows the times from 2026-11-22T12:00:0\dZ on$", Refusal(cluster, leader, At(missed - 3600)));
         Assert.Contains("still to come", Refusal(cluster, leader, At(missed + 3600)), StringComparison.Ordinal);
     }
 

@@ -38,7 +38,8 @@ internal sealed class WatchedChanges(ClusterLink link, ChangesRequest request, A
         {
             throw new UndoException(_range == KeySpan.All
                 ? "the member has stopped sending changes. Try again with a longer timeout"
-                : "this endpoint is etcd, an older Tenet or a gRPC proxy. It gives a complete list of changes only to a user who may read all keys");
+                : "this endpoint is etcd, an older Tenet or a gRPC proxy. It gives a complete list of changes only to a user who may read all keys. "
+                    + "Others can go back to the state at a revision");
         }
     }
 
