@@ -126,7 +126,7 @@ public sealed class SelectorTests
         Assert.Equal([(deleted, keys[0]), (deleted - 1, keys[^1]), (deleted - 2, keys[^2])], await ListAsync("--limit 3 --show 1"));
         Assert.Equal([.. keys.Select(key => (deleted, key)), .. keys.Select(static (key, i) => (i + 2L, key)).Reverse()], await ListAsync("--limit 0 --show 0"));
 
-        async Task<(long, string)[]> ListAsync(string flags) =>
+        async Task<List<(long, string)>> ListAsync(string flags) =>
         [
             .. from revision in JsonElement.Parse((await stage.RunAsync($"history -w json {flags}")).Says(0).Out).GetProperty("revisions").EnumerateArray()
                from change in revision.GetProperty("changes").EnumerateArray()
