@@ -1,5 +1,6 @@
 using Tenet.Client.Discovery;
 using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
 
 namespace Tenet.Ctl;
 
@@ -9,7 +10,8 @@ internal static class CommandTree
     public const string Name = "tenetctl";
 
     /// <param name="records">Finds the endpoints of a cluster in DNS; null for the system's DNS servers.</param>
-    public static CommandProgram Create(SrvRecords? records = null)
+    /// <param name="contexts">The user's contexts; null for none.</param>
+    public static CommandProgram Create(SrvRecords? records = null, ContextStore? contexts = null)
     {
         Command root = new(Name, "Works with a running cluster of Tenet or etcd")
         {
@@ -27,9 +29,10 @@ internal static class CommandTree
             Groups = CommandGroups.All,
         };
         root.Help.IsHidden = true;
-        GlobalFlags globals = new(root.PersistentFlags, () => records ?? SrvRecords.OfSystem());
+        GlobalFlags globals = new(root.PersistentFlags, () => records ?? SrvRecords.OfSystem(), contexts);
         root.Add(DataCommands.Create(globals));
         root.Add(AdministrationCommands.Create(globals));
+        PrintedConnection.AdviseInErrors(root, globals);
         return new CommandProgram(root, CommandGroups.Utility)
         {
             EtcdVersion = Tool.VersionCommand.Version,

@@ -1,5 +1,6 @@
 using Tenet.CommandLine;
 using Tenet.Ctl.Checks;
+using Tenet.Ctl.Contexts;
 using Tenet.Ctl.Files;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Leases;
@@ -33,6 +34,7 @@ internal static class DataCommands
         ElectCommand.Create(globals),
         MakeMirrorCommand.Create(globals),
         CheckCommand.Create(globals),
+        ContextCommands.Create(globals),
         VersionCommand.Create(),
         OptionsCommand.Create(globals),
         CompletionCommand.Create(CommandTree.Name, CommandGroups.Utility),

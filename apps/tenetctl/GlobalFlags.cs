@@ -1,5 +1,6 @@
 using Tenet.Client.Discovery;
 using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
 using Tenet.Foundation.Net;
 
 namespace Tenet.Ctl;
@@ -7,10 +8,14 @@ namespace Tenet.Ctl;
 /// <summary>The flags of all commands (docs/spec/api.md, 9.1). The help of a command does not list them; <c>options</c> does.</summary>
 internal sealed class GlobalFlags
 {
-    public GlobalFlags(FlagSet flags, Func<SrvRecords> records)
+    private readonly HashSet<Flag> _filled = [];
+
+    public GlobalFlags(FlagSet flags, Func<SrvRecords> records, ContextStore? contexts = null)
     {
         All = flags;
         Records = records;
+        Contexts = contexts ?? new(null);
+        Context = flags.Text("context", "", "name of a context, or path of a connection file, with the endpoints and certificates (default: the current context)");
         Endpoints = flags.List("endpoints", ["127.0.0.1:2379"], "gRPC endpoints");
         Debug = flags.Switch("debug", false, "enable client-side debug logging");
         WriteOut = flags.Text("write-out", 'w', "simple", "set the output format (fields, json, protobuf, simple, table)");
@@ -43,6 +48,17 @@ internal sealed class GlobalFlags
     /// <summary>Creates the DNS client for <see cref="DiscoverySrv"/>.</summary>
     public Func<SrvRecords> Records { get; }
 
+    public ContextStore Contexts { get; }
+
+    /// <summary>The name of the context that the command uses, or the full path of its file; null for none.</summary>
+    public string? UsedContext { get; set; }
+
+    /// <summary>True once the command has chosen its context, or none.</summary>
+    public bool HasChosenContext { get; set; }
+
+    /// <summary>The value of <see cref="Endpoints"/> without white space, and without the empty endpoint after a trailing comma.</summary>
+    public IReadOnlyList<string> NamedEndpoints => [.. Endpoints.Value.Select(static endpoint => endpoint.Trim()).Where(static endpoint => endpoint.Length > 0)];
+
     /// <summary>Says whether the endpoints are reached through a web proxy.</summary>
     public Outgoing Outgoing { get; set; } = Outgoing.OfProcess;
 
@@ -51,6 +67,8 @@ internal sealed class GlobalFlags
 
     /// <summary>All other members that this machine knows, if the user has named no endpoint.</summary>
     public IReadOnlyList<string> KnownEndpoints { get; set; } = [];
+
+    public Flag<string> Context { get; }
 
     public Flag<IReadOnlyList<string>> Endpoints { get; }
 
@@ -93,4 +111,16 @@ internal sealed class GlobalFlags
     public Flag<string> DiscoverySrv { get; }
 
     public Flag<string> DiscoverySrvName { get; }
+
+    /// <summary>Sets a flag that the user has left out, unless the value is empty.</summary>
+    public void Fill(Flag flag, string value)
+    {
+        if (flag.IsGiven || value.Length == 0)
+            return;
+        flag.Set(value);
+        _filled.Add(flag);
+    }
+
+    /// <summary>True if the value is from a context or from this machine's files.</summary>
+    public bool IsFilled(Flag flag) => _filled.Contains(flag);
 }

@@ -5,4 +5,4 @@ using Tenet.Foundation.Guests;
 
 ProcessOwner.IsTenet = true;
 TlsFiles.MaySkipSystemCas = true;
-return await CommandTree.Create().RunAsync(RawArguments.OfProcess(args), CommandConsole.OfProcess());
+return await CommandTree.Create(contexts: ContextStore.OfUser()).RunAsync(RawArguments.OfProcess(args), CommandConsole.OfProcess());

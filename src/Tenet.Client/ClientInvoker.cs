@@ -39,6 +39,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     public ClientInvoker(TenetClientOptions options, ILogger? log = null)
     {
         ArgumentNullException.ThrowIfNull(options);
+        options = options.WithFile();
         options.Check();
         _log = log ?? NullLogger.Instance;
         _channels = options.ToChannelOptions(_log);

@@ -32,7 +32,7 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Creates a client for these endpoints with default options, or from a connection string: <c>a:2379,b:2379</c>, or with any of the options
-    /// <c>Endpoints=a:2379,b:2379;User=app;Password=…</c>.
+    /// <c>Endpoints=a:2379,b:2379;User=app;Password=…</c>, or <c>ConnectionFile=app/connection.json</c>.
     /// </summary>
     /// <exception cref="ArgumentException">An endpoint or an option is invalid.</exception>
     public TenetClient(params string[] endpoints)

@@ -8,7 +8,7 @@ using Tenet.Foundation.Net;
 namespace Tenet.Client;
 
 /// <summary>Endpoints, credentials and time limits of a <see cref="TenetClient"/>.</summary>
-public sealed class TenetClientOptions
+public sealed partial class TenetClientOptions
 {
     /// <summary>Timers accept no longer time.</summary>
     private const int DaysMax = 49;
@@ -189,8 +189,7 @@ public sealed class TenetClientOptions
         };
     }
 
-    /// <summary>The reasons why the options are invalid; none if they are valid.</summary>
-    internal IEnumerable<string> Problems()
+    private IEnumerable<string> OwnProblems()
     {
         if (Registrations.Problem is { } problem)
             yield return problem;

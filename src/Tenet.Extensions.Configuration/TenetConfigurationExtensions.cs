@@ -24,7 +24,7 @@ public static class TenetConfigurationExtensions
     /// <summary>Like the other overload, but creates its own client.</summary>
     /// <param name="builder">The configuration.</param>
     /// <param name="endpoints">
-    /// A connection string: the cluster's endpoints, separated by commas, or <c>Endpoints=…;User=…;Password=…;TrustedCaFile=…</c>.
+    /// A connection string: the cluster's endpoints, separated by commas, <c>ConnectionFile=…</c>, or <c>Endpoints=…;User=…;Password=…;TrustedCaFile=…</c>.
     /// </param>
     /// <param name="prefix">The beginning of the keys.</param>
     /// <param name="configure">Sets further options.</param>
@@ -35,6 +35,26 @@ public static class TenetConfigurationExtensions
         // Each provider creates and disposes its own client. This one only makes an invalid connection string fail at once.
         new TenetClient(endpoints).Dispose();
         return Add(builder, () => new TenetClient(endpoints), ownsClient: true, prefix, configure);
+    }
+
+    /// <summary>
+    /// Like the other overloads, but creates its own client with the options that <c>AddTenetClient(NAME)</c> reads: <c>ConnectionStrings:NAME</c>, and
+    /// then the section <c>Tenet:Client:NAME</c>. They are read now, so the cluster's keys cannot change them.
+    /// </summary>
+    /// <param name="builder">The configuration.</param>
+    /// <param name="configuration">The settings so far. In a host, that is <c>builder.Configuration</c> too.</param>
+    /// <param name="name">The name of the cluster in those settings.</param>
+    /// <param name="prefix">The beginning of the keys, after the client's own <c>Prefix</c> if it has one.</param>
+    /// <param name="configure">Sets further options.</param>
+    /// <exception cref="ArgumentException">The client's options are missing or invalid.</exception>
+    public static IConfigurationBuilder AddTenet(this IConfigurationBuilder builder, IConfiguration configuration, string name, string prefix, Action<TenetConfigurationOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        TenetClientOptions options = new();
+        ClientSettings.Read(options, configuration, name);
+        options.Check();
+        return Add(builder, () => new TenetClient(options), ownsClient: true, prefix, configure);
     }
 
     private static IConfigurationBuilder Add(IConfigurationBuilder builder, Func<TenetClient> client, bool ownsClient, string prefix, Action<TenetConfigurationOptions>? configure)

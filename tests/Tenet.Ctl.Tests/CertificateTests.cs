@@ -65,7 +65,7 @@ public sealed class CertificateTests : IDisposable
         string[] cluster = ["--endpoints", member.Urls[0], "--cacert", root.File];
         string[] With(TestPair pair) => [.. cluster, "--cert", pair.CertFile, "--key", pair.KeyFile];
 
-        Assert.Empty(await RunConsoleAsync(cluster, answerPart: "cannot be reached"));
+        await RunConsoleAsync(cluster, answerPart: $"cannot be reached: cannot connect to {member.Urls[0]}: it wants a client certificate");
         Assert.Empty(await RunConsoleAsync(With(root.Issue("nameless", "")), answerPart: "dbSize"));
         Assert.Empty(await RunConsoleAsync(With(root.Issue("named", "alice")), answerPart: "dbSize"));
     }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Tenet.Client.Connections;
 using Tenet.CommandLine;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
@@ -36,6 +37,7 @@ internal sealed class MachineCertificates(PkiDirectory files, MemberOptions memb
         files.Write(MachineLayout.Ca, record.Ca.Certificate + record.OldCa?.Certificate);
         files.Write(MachineLayout.Endpoints, Lines(member.AdvertiseClientUrls.Union(UrlsOf(standbys: false))));
         files.Write(MachineLayout.Standbys, Lines(UrlsOf(standbys: true)));
+        files.Write(ConnectionFile.Name, ConnectionTo([.. UrlsOf(standbys: false)]).ToBytes());
 
         IEnumerable<string> UrlsOf(bool standbys) =>
             record.Machines.Where(machine => machine.Standby == standbys).SelectMany(static machine => machine.ClientUrls).Order(StringComparer.Ordinal);
@@ -80,6 +82,15 @@ internal sealed class MachineCertificates(PkiDirectory files, MemberOptions memb
         if (!files.IsStaged(MachineLayout.MemberKey))
             files.PutInPlace(MachineLayout.PeerCertificate, MachineLayout.ServerCertificate);
     }
+
+    /// <summary>A standby serves no client, so this machine's own URLs count only as a voter's, or while the record has no others.</summary>
+    private ConnectionFile ConnectionTo(string[] voters) => new()
+    {
+        Endpoints = voters.Length > 0 ? [.. voters.Distinct().OrderByDescending(member.AdvertiseClientUrls.Contains)] : [.. member.AdvertiseClientUrls],
+        CaCert = MachineLayout.Ca,
+        Cert = MachineLayout.RootCertificate,
+        Key = MachineLayout.RootKey,
+    };
 
     private void ChangeRootKey(ClusterRecord record, DateTimeOffset now)
     {

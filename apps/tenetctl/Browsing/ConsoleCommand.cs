@@ -25,7 +25,7 @@ internal static class ConsoleCommand
         };
         Flag<long> port = command.Flags.Integer("port", 8379, "port of the page on the loopback address; 0 takes a free one");
         Flag<bool> write = command.Flags.Switch("write", false, "let the page change keys and the cluster");
-        Flag<string> name = command.Flags.Text("cluster-name", "", "name of the cluster that the page shows on every screen");
+        Flag<string> name = command.Flags.Text("cluster-name", "", "name of the cluster that the page shows on every screen (default: that of the context)");
         Flag<string> secretFile = command.Flags.Text("secret-file", "", "file with the secret of the address, for a bookmark or a reverse proxy; without it, each start makes a new one");
         command.Run = async invocation =>
         {
@@ -37,7 +37,7 @@ internal static class ConsoleCommand
             await using TenetClient own = session.AnotherClient();
             ConsoleCluster cluster = new(own.Invoker, anonymous.Invoker, session.Bounded.Timeout)
             {
-                Name = name.Value,
+                Name = name.IsGiven ? name.Value : globals.UsedContext ?? "",
                 User = session.UserName ?? CommonName(tls.Cert),
             };
             string url = $"http://127.0.0.1:{(port.Value == 0 ? FreePort() : port.Value)}/";
@@ -55,7 +55,7 @@ internal static class ConsoleCommand
 
             invocation.Console.Out.Line($"Open {server.PageUrl} in a browser. Ctrl+C ends it.");
             invocation.Console.Out.Flush();
-            await server.RunAsync(interruption.Token);
+            await Task.WhenAll(server.RunAsync(interruption.Token), session.CheckConnectionAsync(interruption.Token));
             return ExitCode.Success;
         };
         return command;

@@ -2,6 +2,7 @@ using System.Net;
 using Google.Protobuf.Reflection;
 using Tenet.Client;
 using Tenet.Client.Calls;
+using Tenet.Ctl.Connection;
 using Tenet.Json;
 using Tenet.Protocol.Errors;
 using Tenet.WebConsole;
@@ -100,7 +101,7 @@ internal static class PageGateway
 
     private static ConsoleReply Refusal(CallException failure, bool isRead)
     {
-        string cause = failure.InnerException is CallException last ? last.Message : failure.Message;
+        string cause = ConnectionFailure.Text(failure);
         return failure switch
         {
             OutcomeUnknownException when !isRead =>

@@ -18,7 +18,7 @@ internal static class PlanReports
     public static string Reason(Exception stop) => stop switch
     {
         OperationCanceledException => "interrupted",
-        CallException call => CallErrors.Text(call),
+        CallException call => ConnectionFailure.Text(call),
         _ => stop.Message,
     };
 

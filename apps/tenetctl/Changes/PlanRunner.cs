@@ -70,7 +70,7 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
 
     private void Warn(string warning)
     {
-        session.Console.Error.Line($"Warning: {warning}.");
+        session.Console.Error.Line($"Warning: {session.InAdvice(warning)}.");
         session.Console.Error.Flush();
     }
 
@@ -92,8 +92,8 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         if (IsJson || (console.ErrorIsTerminal && !console.OutputIsTerminal))
             PlanReports.WritePreview(console.Error, shown, session.Endpoints, flags.ShownMax);
         if (controllersMayRun)
-            RequireYes(console, "Are the controller managers stopped?");
-        RequireYes(console, $"Write {PlanReports.Keys(shown.Plan.Count)} in cluster {HexId.Text(shown.Plan.ClusterId)}?");
+            RequireYes(console, $"Are the controller managers stopped{session.ContextNote}?");
+        RequireYes(console, $"Write {PlanReports.Keys(shown.Plan.Count)} in cluster {HexId.Text(shown.Plan.ClusterId)}{session.ContextNote}?");
     }
 
     private static void RequireYes(CommandConsole console, string question)

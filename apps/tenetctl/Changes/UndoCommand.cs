@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
 
 namespace Tenet.Ctl.Changes;
 
@@ -16,7 +17,7 @@ internal static class UndoCommand
             [(byte)'-', ..] => [.. flags, "--", Quoted(prefix)],
             _ => [Quoted(prefix), .. flags],
         };
-        return string.Join(' ', [CommandTree.Name, .. ConnectionFlags(globals), command, .. arguments]);
+        return string.Join(' ', [CommandTree.Name, .. PrintedConnection.Flags(globals), command, .. arguments]);
     }
 
     /// <summary>Quotes a word for a shell. What a terminal would not show is escaped as bash and zsh read it.</summary>
@@ -30,30 +31,5 @@ internal static class UndoCommand
         return $"$'{string.Concat(word.ToArray().Select(static one => IsPlain((char)one) ? $"{(char)one}" : $@"\x{one:x2}"))}'";
     }
 
-    /// <summary>The flags of this command line that lead to the cluster, without secrets.</summary>
-    public static IEnumerable<string> ConnectionFlags(GlobalFlags globals)
-    {
-        Flag[] flags =
-        [
-            globals.Endpoints, globals.DiscoverySrv, globals.DiscoverySrvName, globals.InsecureDiscovery, globals.InsecureTransport,
-            globals.InsecureSkipTlsVerify, globals.CaCert, globals.Cert, globals.Key, globals.User, globals.MaxRequestBytes,
-        ];
-
-        // This machine's member may be down, and a command that names it would not go on to the others.
-        if (globals.OtherEndpoints.Count > 0)
-            flags = flags[1..];
-        return flags.Where(IsOnCommandLine).Select(flag => $"--{flag.Name}={Quoted(RawText.Encode(ValueOf(flag, globals)))}");
-    }
-
     private static bool IsPlain(char letter) => char.IsAsciiLetterOrDigit(letter) || "/._-:,@+".Contains(letter, StringComparison.Ordinal);
-
-    /// <summary>A flag beside its variable is an error.</summary>
-    private static bool IsOnCommandLine(Flag flag) => flag.IsGiven && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(EnvironmentFlags.Variable("ETCDCTL", flag.Name)));
-
-    private static string ValueOf(Flag flag, GlobalFlags globals) => flag switch
-    {
-        Flag<IReadOnlyList<string>> list => string.Join(',', list.Value),
-        _ when flag == globals.User => flag.ValueText.Split(':')[0],
-        _ => flag.ValueText,
-    };
 }

@@ -20,12 +20,16 @@ internal sealed class Session : IAsyncDisposable
     private readonly GlobalFlags _flags;
     private readonly TenetClientOptions _options;
     private readonly WarningLog _log;
+
+    /// <summary>True for a command that etcdctl has, and that keeps its texts.</summary>
+    private readonly bool _isEtcdctls;
     private string? _failedMethod;
 
     private Session(GlobalFlags flags, Invocation invocation, TenetClientOptions options)
     {
         _flags = flags;
         _options = options;
+        _isEtcdctls = EtcdctlCommands.Has(invocation);
         Console = invocation.Console;
         Cancellation = invocation.Cancellation;
         _log = new(Console.Error, "etcd-client");
@@ -56,7 +60,10 @@ internal sealed class Session : IAsyncDisposable
     public IReadOnlyList<string> Endpoints { get; private init; } = [];
 
     /// <summary>The endpoints from <c>--endpoints</c>, without white space.</summary>
-    public IReadOnlyList<string> NamedEndpoints => Named(_flags);
+    public IReadOnlyList<string> NamedEndpoints => _flags.NamedEndpoints;
+
+    /// <summary>For a question about the cluster: " (context NAME)", or nothing without a context.</summary>
+    public string ContextNote => _flags.UsedContext is { } context ? $" (context {TerminalText.Safe(context)})" : "";
 
     /// <summary>The endpoints that the client uses, with the voters that it may go on to. Those without a scheme have one if the flags ask for TLS.</summary>
     public IReadOnlyList<string> Addresses => [.. _options.Endpoints];
@@ -79,15 +86,17 @@ internal sealed class Session : IAsyncDisposable
         IDictionary variables = Environment.GetEnvironmentVariables();
         // Most scripts set this variable, which once chose between two versions of the API.
         string[] known = variables[ApiVariable] is "3" ? [.. knownVariables, ApiVariable] : knownVariables;
-        EnvironmentFlags.Apply("ETCDCTL", flags.All.All, variables, new WarningLog(console.Error), known);
-        LocalMachine.Complete(flags, MachineLayout.Directory);
+        EnvironmentFlags.Apply("ETCDCTL", flags.All.All.Where(flag => flag != flags.Context), variables, new WarningLog(console.Error), [.. known, ContextChoice.Variable]);
+        ContextChoice.Complete(flags, console.Error);
         if (flags.Debug.Value)
         {
-            foreach (Flag flag in flags.All.All.OrderBy(static flag => flag.Name, StringComparer.Ordinal))
+            foreach (Flag flag in flags.All.All.Where(flag => flag != flags.Context).OrderBy(static flag => flag.Name, StringComparer.Ordinal))
                 console.Error.Line($"{EnvironmentFlags.Variable("ETCDCTL", flag.Name)}={flag.ValueText}");
+            if (flags.UsedContext is { } context)
+                console.Error.Line($"{ContextChoice.Variable}={context}");
         }
 
-        IReadOnlyList<string> endpoints = await EndpointDiscovery.FindAsync(flags, invocation) is { Count: > 0 } found ? found : Named(flags);
+        IReadOnlyList<string> endpoints = await EndpointDiscovery.FindAsync(flags, invocation) is { Count: > 0 } found ? found : flags.NamedEndpoints;
         TlsFiles tls = TlsFiles.Of(flags);
         UserFlags user = UserFlags.Of(flags, console);
         return new(flags, invocation, Options(flags, isForOneMember ? endpoints : [.. endpoints, .. flags.OtherEndpoints], tls, user)) { Endpoints = endpoints };
@@ -137,9 +146,22 @@ internal sealed class Session : IAsyncDisposable
     /// <param name="wrap">Formats the message.</param>
     public CommandException ToCommandException(CallException exception, int exitCode = ExitCode.Error, Func<string, string>? wrap = null)
     {
-        string text = CallErrors.Text(exception);
+        string text = TextOf(exception);
+
+        // In etcdctl's commands, only the warning has the cause.
+        if (_isEtcdctls && !WritesWarnings && ConnectionFault.Of(exception) is not null)
+            Console.Error.Line($"warning: {Explain(exception)}");
         return IsConnecting(exception) ? new(ExitCode.BadConnection, text, exception) : new(exitCode, wrap?.Invoke(text) ?? text, exception);
     }
+
+    /// <summary>Words a failed call: as etcdctl does for its commands, and with endpoint, cause and remedy for Tenet's own.</summary>
+    public string TextOf(CallException failure) => _isEtcdctls ? CallErrors.Text(failure) : Explain(failure);
+
+    /// <summary>Warns if no endpoint takes a connection.</summary>
+    public Task CheckConnectionAsync(CancellationToken cancellation) => ConnectionCheck.WarnAsync(_flags, Addresses, TlsFiles.Of(_flags), _flags.UsedContext, Console.Error, cancellation);
+
+    /// <inheritdoc cref="PrintedConnection.InAdvice"/>
+    public string InAdvice(string text) => PrintedConnection.InAdvice(_flags, text);
 
     /// <summary>Sends a request; the caller handles the failure. The warning about it has been written.</summary>
     /// <exception cref="CallException">The call failed.</exception>
@@ -159,10 +181,16 @@ internal sealed class Session : IAsyncDisposable
     private bool IsConnecting(CallException exception) =>
         _options.User is not null && (exception.Message == EtcdErrors.AuthFailed.Message || _failedMethod == AuthMethods.Authenticate.Path);
 
+    private string Explain(CallException failure) =>
+        ConnectionFailure.Text(failure, [.. Calls.Pool.InUse.Select(static one => (one.Channel.Endpoint, ConnectionFault.Of(one.LastFailure)))], _flags.UsedContext);
+
     private void Told(FailedAttempt attempt)
     {
         _failedMethod = attempt.Method;
         if (!WritesWarnings || (ExpectsLearner && FailureKinds.IsLearner(attempt.Error)))
+            return;
+        // Tenet's own commands name the cause in their error.
+        if (!_isEtcdctls && !_flags.Debug.Value && ConnectionFault.Of(attempt.Error) is not null)
             return;
         // Streams are reopened without a warning.
         if (attempt.Method == WatchMethods.Watch.Path || attempt.Method == LeaseMethods.LeaseKeepAlive.Path)
@@ -173,10 +201,6 @@ internal sealed class Session : IAsyncDisposable
         lock (_log)
             _log.WriteAttempt("warn", "retrying of unary invoker failed", attempt.Attempt, CallErrors.Full(attempt.Error));
     }
-
-    /// <summary>Removes empty endpoints, which result from a trailing comma.</summary>
-    private static IReadOnlyList<string> Named(GlobalFlags flags) =>
-        [.. flags.Endpoints.Value.Select(static endpoint => endpoint.Trim()).Where(static endpoint => endpoint.Length > 0)];
 
     private TenetClient Made(TenetClientOptions options)
     {

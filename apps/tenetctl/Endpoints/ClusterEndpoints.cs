@@ -33,7 +33,7 @@ internal sealed class ClusterEndpoints(FlagSet flags)
         }
         catch (CallException exception)
         {
-            throw new CommandException(ExitCode.Error, $"failed to fetch endpoints from etcd cluster member list: {CallErrors.Text(exception)}", exception);
+            throw new CommandException(ExitCode.Error, $"failed to fetch endpoints from etcd cluster member list: {session.TextOf(exception)}", exception);
         }
     }
 }

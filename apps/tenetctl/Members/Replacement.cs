@@ -169,7 +169,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         string name = givenName.Length > 0 ? givenName : FreeName(leaving?.Name ?? old, members);
         if (Uri.TryCreate(peerUrls[0], UriKind.Absolute, out Uri? url) && url.Scheme == Uri.UriSchemeHttps && await HasOwnCaAsync())
         {
-            Say("Get a token with `tenetctl token create`, and run this on the new machine, which must have no data:");
+            Say(session.InAdvice("Get a token with `tenetctl token create`, and run this on the new machine, which must have no data:"));
             Say($"  tenet join TOKEN --name {Phrases.Argument(name, "NAME")} --host {url.IdnHost} --port {url.Port - 1}");
             return;
         }

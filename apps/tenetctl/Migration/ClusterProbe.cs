@@ -37,7 +37,7 @@ internal sealed class ClusterProbe(Session session, MemberReads reads, TlsFiles 
         if (survey.TlsAdviceFor(member.Member) is { } advice)
             return new(Finding.Unknown, "refused", advice);
         CallException? failure = survey.FailureOf(member.Member);
-        string reason = failure?.Message ?? "another member answers there";
+        string reason = ConnectionFault.Of(failure)?.Cause ?? failure?.Message ?? "another member answers there";
         return RefusalOf(member, failure) ?? new(
             Finding.Obstacle, "unreachable", $"{member.Name} does not answer at {string.Join(", ", member.Member.ClientURLs)} ({reason}). Start it, or add its address to --endpoints");
     }

@@ -1,3 +1,4 @@
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -39,7 +40,7 @@ internal static class MigrateCommand
             session.WritesWarnings = globals.Debug.Value;
             Finding[] settings = await SettingsCheck.RunAsync(tenet.Value, invocation.Arguments);
             Assessment assessment = await AssessAsync(globals, session, http.Value, settings, new Course(back.Value, downtime.Value));
-            session.Display.Show(MigrationReport.Of(assessment));
+            session.Display.Show(MigrationReport.Of(assessment, session.InAdvice));
             return assessment.Verdict.ExitCode;
         };
         return command;
@@ -56,7 +57,9 @@ internal static class MigrateCommand
         }
         catch (CallException failure)
         {
-            Finding silence = new(Finding.Unknown, "no_cluster", $"no member list from {string.Join(", ", session.Endpoints)} ({failure.Message}). Check --endpoints, --user and the flags for TLS");
+            Finding silence = new(Finding.Unknown, "no_cluster", failure is AccessDeniedException
+                ? $"no member list from {string.Join(", ", session.Endpoints)} ({failure.Message}). Check --user"
+                : $"no member list: {session.TextOf(failure)}");
             return new([], DataVerdict.Unknown("the members are not known"), [silence, .. settings], course);
         }
     }

@@ -7,12 +7,12 @@ namespace Tenet.Ctl.Migration;
 /// <summary>Prints an assessment.</summary>
 internal static class MigrationReport
 {
-    public static Report Of(Assessment assessment) => new()
+    public static Report Of(Assessment assessment, Func<string, string> pasteable) => new()
     {
         Simple = writer =>
         {
             foreach (string line in Lines(assessment))
-                writer.Line(PrintedText.Sentence(line));
+                writer.Line(PrintedText.Sentence(pasteable(line)));
         },
         Json = json => Write(json, assessment),
     };

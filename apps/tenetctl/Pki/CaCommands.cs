@@ -23,7 +23,7 @@ internal static class CaCommands
     {
         Example = "tenetctl ca status",
         CheckArguments = PkiCalls.NoArguments,
-        Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()))),
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()), session.InAdvice)),
     };
 
     private static Command Rotate(GlobalFlags globals) => new("rotate", "Makes a new CA, without an outage")
@@ -47,7 +47,7 @@ internal static class CaCommands
             CheckArguments = PkiCalls.NoArguments,
         };
         Flag<bool> force = command.Flags.Switch("force", false, "also if members or users have no certificate of the new CA");
-        command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiRetire, new RetireRequest { Force = force.Value })));
+        command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiRetire, new RetireRequest { Force = force.Value }), session.InAdvice));
         return command;
     }
 
@@ -61,7 +61,7 @@ internal static class CaCommands
             record = await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest());
         }
 
-        return Shown(record);
+        return Shown(record, session.InAdvice);
     }
 
     private static IEnumerable<string> MembersOf(ClusterRecord record, RecordedCa ca) =>
@@ -92,26 +92,27 @@ internal static class CaCommands
             : "Next: when the users' new files are in use, run 'tenetctl ca retire'.";
     }
 
-    private static IEnumerable<string> Notes(ClusterRecord record)
+    private static IEnumerable<string> Notes(ClusterRecord record, Func<string, string> pasteable)
     {
         foreach ((string user, string serial, long expires) in CertificatesOf(record))
             yield return $"user {PrintedText.Name(user)}: {EndText(expires)}, serial {(serial.Length > 0 ? serial : "not recorded")}";
         if (WithOldKeys(record).Any())
             yield return $"These machines have their keys from an earlier CA, until they run and all are upgraded: {Names(WithOldKeys(record))}.";
         if (record.OldCa is { } old)
-            yield return NextStep(record, old);
+            yield return pasteable(NextStep(record, old));
     }
 
-    internal static Report Shown(ClusterRecord record)
+    internal static Report Shown(ClusterRecord record, Func<string, string>? pasteable = null)
     {
         (string Role, RecordedCa Ca)[] trusted = record.OldCa is null ? [("current", record.Ca)] : [("current", record.Ca), ("old", record.OldCa)];
+        string[] notes = [.. Notes(record, pasteable ?? (static text => text))];
         return new Report
         {
             Simple = writer =>
             {
                 foreach ((string role, RecordedCa ca) in trusted)
                     writer.Line($"{role} CA {ca.Pin[..PinDigits]}, expires {PkiCalls.TimeText(ca.Expires)}\n  members: {Names(MembersOf(record, ca))}\n  users: {Names(UsersOf(ca))}");
-                foreach (string note in Notes(record))
+                foreach (string note in notes)
                     writer.Line(note);
             },
             Table = () =>
@@ -119,7 +120,7 @@ internal static class CaCommands
                 ["CA", "SHA-256", "expires", "members", "users"],
                 .. trusted.Select(each => (string[])[each.Role, each.Ca.Pin[..PinDigits], PkiCalls.TimeText(each.Ca.Expires), Names(MembersOf(record, each.Ca)), Names(UsersOf(each.Ca))]),
             ],
-            BelowTable = [.. Notes(record)],
+            BelowTable = notes,
             Json = json =>
             {
                 json.BeginObject();

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Tenet.Client.Connections;
 using Tenet.Ctl.Files;
 using Tenet.Foundation.Files;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Pki;
 
-/// <summary>The directory with a user's key, certificate and CA. The files have the names of a Kubernetes TLS Secret.</summary>
+/// <summary>The directory with a user's key, certificate, CA and connection file. The first three have the names of a Kubernetes TLS Secret.</summary>
 internal sealed class ClientFiles(string directory) : IDisposable
 {
     /// <summary>Certificates are no secrets. A client that was given the directory and the key can go on reading them.</summary>
@@ -21,6 +22,8 @@ internal sealed class ClientFiles(string directory) : IDisposable
 
     public string Key => Path.Combine(directory, "tls.key");
 
+    public string Connection => Path.Combine(directory, ConnectionFile.Name);
+
     /// <summary>Gets the public key. It is always new: a certificate is no secret, so it would make a lost key work again.</summary>
     /// <exception cref="IOException">The directory has files that are not this user's.</exception>
     public byte[] PublicKeyOf(string user)
@@ -31,7 +34,7 @@ internal sealed class ClientFiles(string directory) : IDisposable
             if (File.Exists(Key))
                 former.ImportFromPem(File.ReadAllText(Key));
             using X509Certificate2? earlier = File.Exists(Certificate) ? X509Certificate2.CreateFromPem(File.ReadAllText(Certificate)) : null;
-            if (earlier is null ? !File.Exists(Ca) : earlier.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == user)
+            if (earlier is null ? !File.Exists(Ca) && !File.Exists(Connection) : earlier.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == user)
                 return _key.ExportSubjectPublicKeyInfo();
         }
         catch (Exception failure) when (failure is ArgumentException or CryptographicException)
@@ -43,18 +46,21 @@ internal sealed class ClientFiles(string directory) : IDisposable
     }
 
     /// <returns>When the certificate expires.</returns>
-    public DateTimeOffset Write(IssueResponse issued)
+    public DateTimeOffset Write(IssueResponse issued, IReadOnlyList<string> endpoints)
     {
         DurableDirectory.Create(OsFileSystem.Instance, Path.GetFullPath(directory));
         using PrivateFile keyFile = new(Key);
         using PrivateFile certificateFile = new(Certificate);
         using PrivateFile caFile = new(Ca);
+        using PrivateFile connectionFile = new(Connection);
+        ConnectionFile connection = new() { Endpoints = endpoints, CaCert = Path.GetFileName(Ca), Cert = Path.GetFileName(Certificate), Key = Path.GetFileName(Key) };
         Fill(keyFile, _key.ExportPkcs8PrivateKeyPem() + "\n", InheritAccess(keyFile));
         Fill(certificateFile, issued.Certificate, Readable);
         Fill(caFile, issued.Ca, Readable);
+        Fill(connectionFile, Encoding.UTF8.GetString(connection.ToBytes()), Readable);
 
         // All are synced before the first is renamed, so a running client hardly ever reads a key and a certificate that do not fit.
-        PrivateFile.Commit(keyFile, certificateFile, caFile);
+        PrivateFile.Commit(keyFile, certificateFile, caFile, connectionFile);
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(issued.Certificate);
         return certificate.NotAfter.ToUniversalTime();
     }
@@ -67,7 +73,7 @@ internal sealed class ClientFiles(string directory) : IDisposable
 
     private static void Fill(PrivateFile file, string text, UnixFileMode mode)
     {
-        file.Stream.Write(Encoding.ASCII.GetBytes(text));
+        file.Stream.Write(Encoding.UTF8.GetBytes(text));
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(file.Stream.SafeFileHandle, mode);
     }

@@ -19,7 +19,7 @@ internal sealed class IssueCommand(FlagSet flags)
 {
     private readonly Flag<IReadOnlyList<string>> _written = flags.List("prefix", [], "prefixes that the user may read and write");
     private readonly Flag<IReadOnlyList<string>> _read = flags.List("read-prefix", [], "prefixes that the user may read");
-    private readonly Flag<string> _output = flags.Text("output", "", "directory for ca.crt, tls.crt and tls.key (default: the user's name)");
+    private readonly Flag<string> _output = flags.Text("output", "", "directory for ca.crt, tls.crt, tls.key and connection.json (default: the user's name)");
     private readonly Flag<TimeSpan> _lifetime = flags.Duration("valid-for", TimeSpan.Zero, "lifetime of the certificate, such as 12h or 30d; 0 for that of the CA (default: as the last time, at first 0)");
 
     public static Command Create(GlobalFlags globals)
@@ -31,6 +31,8 @@ internal sealed class IssueCommand(FlagSet flags)
 
                 The prefixes are added to the role user:NAME. Without any, an existing user only gets new files. The private key is made here,
                 anew each time. Earlier files go on working until `user revoke` or `user delete`.
+
+                connection.json names the endpoints and the other files. Give it to `tenetctl context add`, or to Tenet.Client as ConnectionFile.
                 """,
             Example = "tenetctl user issue shop --prefix /shop/ --valid-for 90d",
             CheckArguments = static arguments => arguments.Count == 1 ? null : "give the name of one user",
@@ -50,7 +52,7 @@ internal sealed class IssueCommand(FlagSet flags)
         long seconds = _lifetime.IsGiven ? (long)Math.Ceiling(_lifetime.Value.TotalSeconds) : recorded.Seconds;
         if (recorded.NeedsStamp && record.Machines.Any(static machine => !machine.Revokes))
             await RequireStampingAsync(session, user);
-        string endpoints = await VotersAsync(session);
+        string[] endpoints = await VotersAsync(session);
         if (permissions.Length > 0)
             await UnlessAsync(EtcdErrors.UserNameNotFound, CheckOtherRightsAsync(session, user));
         try
@@ -59,7 +61,7 @@ internal sealed class IssueCommand(FlagSet flags)
             IssueRequest request = new() { User = user, PublicKey = ByteString.CopyFrom(files.PublicKeyOf(user)), Seconds = seconds };
             IssueResponse issued = await IssueAsync(session, request, mayAdd: permissions.Length > 0);
             await GrantAsync(session, user, permissions);
-            return Written(user, files, files.Write(issued), endpoints);
+            return Written(user, files, files.Write(issued, endpoints), string.Join(',', endpoints));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -67,10 +69,13 @@ internal sealed class IssueCommand(FlagSet flags)
         }
     }
 
-    private static async Task<string> VotersAsync(Session session)
+    private static async Task<string[]> VotersAsync(Session session)
     {
         MemberListResponse list = await session.AskAsync(Routes.MemberList, new MemberListRequest { Linearizable = true });
-        return string.Join(',', list.Members.Where(static member => !member.IsLearner).SelectMany(static member => member.ClientURLs).Order(StringComparer.Ordinal));
+        string[] urls = [.. list.Members.Where(static member => !member.IsLearner).SelectMany(static member => member.ClientURLs).Order(StringComparer.Ordinal)];
+
+        // A certificate names its user only over TLS.
+        return Array.FindAll(urls, static url => EndpointAddress.UsesTls(url, hasTls: false)) is [_, ..] secure ? secure : urls;
     }
 
     /// <summary>A script's unset variable must not open all keys.</summary>
@@ -83,7 +88,7 @@ internal sealed class IssueCommand(FlagSet flags)
     private static async Task CheckOtherRightsAsync(Session session, string user)
     {
         if (!(await session.AskAsync(Routes.AuthStatus, new AuthStatusRequest())).Enabled)
-            session.Console.Error.Line("warning: authentication is off, so these files open all keys until 'tenetctl auth enable'");
+            session.Console.Error.Line(session.InAdvice("warning: authentication is off, so these files open all keys until 'tenetctl auth enable'"));
         string[] roles = [.. (await session.AskAsync(Routes.UserGet, new AuthUserGetRequest { Name = user })).Roles];
         if (roles.Contains("root"))
             throw new CommandException(ExitCode.BadArguments, "this user has the role root, which no prefix limits. Choose another name, or leave the prefixes out");
@@ -149,7 +154,10 @@ internal sealed class IssueCommand(FlagSet flags)
     private static Report Written(string user, ClientFiles files, DateTimeOffset expires, string endpoints)
     {
         (string Name, string Value)[] facts =
-            [("user", user), ("expires", PkiCalls.TimeText(expires.ToUnixTimeSeconds())), ("endpoints", endpoints), ("cacert", files.Ca), ("cert", files.Certificate), ("key", files.Key)];
+        [
+            ("user", user), ("expires", PkiCalls.TimeText(expires.ToUnixTimeSeconds())), ("endpoints", endpoints),
+            ("cacert", files.Ca), ("cert", files.Certificate), ("key", files.Key), ("file", files.Connection),
+        ];
         return new Report
         {
             Simple = writer => Array.ForEach(facts, fact => writer.Line($"{fact.Name + ":",-11}{PrintedText.Name(fact.Value)}")),

@@ -41,7 +41,6 @@ internal static class PkiCalls
             {
                 StatusCode.Unimplemented => new CommandException(ExitCode.BadFeature, unimplemented, failure),
                 StatusCode.FailedPrecondition or StatusCode.NotFound or StatusCode.InvalidArgument => new CommandException(ExitCode.Error, failure.Message, failure),
-                StatusCode.DeadlineExceeded => session.ToCommandException(failure, wrap: static text => $"{text}. This needs a running member and a quorum: see 'tenetctl status'"),
                 _ => session.ToCommandException(failure),
             };
         }

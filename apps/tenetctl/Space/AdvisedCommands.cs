@@ -1,5 +1,6 @@
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
+using Tenet.Ctl.Connection;
 
 namespace Tenet.Ctl.Space;
 
@@ -12,15 +13,13 @@ internal sealed class AdvisedCommands(GlobalFlags globals, string? endpoint)
 
     public string Of(string arguments)
     {
-        IEnumerable<string> flags = UndoCommand.ConnectionFlags(globals);
+        IEnumerable<string> flags = PrintedConnection.Flags(globals, endpoint);
         if (endpoint is null)
             return string.Join(' ', [CommandTree.Name, .. flags, arguments]);
         string url = UndoCommand.Quoted(RawText.Encode(endpoint));
         string start = IsInEnvironment(globals.Endpoints) ? $"{VariableOf(globals.Endpoints)}={url} {CommandTree.Name}" : $"{CommandTree.Name} --endpoints={url}";
-        return string.Join(' ', [start, .. flags.Where(static flag => !ChoosesMember(flag)), arguments]);
+        return string.Join(' ', [start, .. flags, arguments]);
     }
-
-    private static bool ChoosesMember(string flag) => flag.StartsWith("--endpoints=", StringComparison.Ordinal) || flag.StartsWith("--discovery-srv", StringComparison.Ordinal);
 
     private static bool IsInEnvironment(Flag flag) => Environment.GetEnvironmentVariable(VariableOf(flag)) is not null;
 

@@ -5,7 +5,6 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
-using Tenet.Ctl.Usage;
 using Tenet.Offline.Space;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
@@ -62,18 +61,11 @@ internal static class SpaceCommand
             }
             catch (CallException failure)
             {
-                throw session.ToCommandException(failure, wrap: _ => Explained(failure));
+                throw session.ToCommandException(failure, wrap: text => failure.Code == StatusCode.PermissionDenied ? $"{text}: name a prefix that this user may read" : text);
             }
         };
         return command;
     }
-
-    private static string Explained(CallException failure) => failure switch
-    {
-        { Code: StatusCode.PermissionDenied } => $"{CallErrors.Text(failure)}: name a prefix that this user may read",
-        { Code: StatusCode.DeadlineExceeded } => UsageErrors.Text(failure),
-        _ => CallErrors.Text(failure),
-    };
 
     private static async Task<SpaceReport> ReportAsync(Session session, GlobalFlags globals, SpaceRequest request, bool isByWrites)
     {

@@ -16,8 +16,7 @@ internal static class UsageErrors
     {
         { Code: StatusCode.Unimplemented } => "this member cannot tell who uses it: it is etcd, an older Tenet or a gRPC proxy",
         _ when NeedsRoot(exception) => "permission denied: this needs a user with the root role, see --user",
-        { Code: StatusCode.DeadlineExceeded, InnerException: CallException last } => $"{CallErrors.DeadlineExceeded}: {PrintedText.Sentence(last.Message)}",
-        _ => PrintedText.Sentence(CallErrors.Text(exception)),
+        _ => PrintedText.Sentence(ConnectionFailure.Reason(exception)),
     };
 
     /// <exception cref="CommandException">The password is wrong, and would be so at every endpoint.</exception>

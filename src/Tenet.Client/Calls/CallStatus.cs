@@ -60,15 +60,16 @@ internal static class CallStatus
     /// <param name="failure">The failure.</param>
     /// <param name="wasSent">True if a part of the request may have been sent.</param>
     /// <param name="advice">What the user should check if the server closes connections without a reason.</param>
-    public static CallException FromFailure(Exception failure, bool wasSent, string advice)
+    /// <param name="diagnose">Says what a failure to connect means, from its stage and its reason.</param>
+    public static CallException FromFailure(Exception failure, bool wasSent, string advice, Func<ConnectionStage, string, ConnectionFault>? diagnose = null)
     {
         if (DialFailureOf(failure) is { } dial)
-            return NotConnected($"transport: Error while dialing: {dial.Message}", failure);
+            return NotConnected($"transport: Error while dialing: {dial.Message}", failure, diagnose?.Invoke(ConnectionStage.Dialing, dial.Message));
         if (failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError or HttpRequestError.VersionNegotiationError }
             or HttpRequestException { InnerException: AuthenticationException } or AuthenticationException)
-            return NotConnected($"transport: authentication handshake failed: {FailureText.Of(failure)}", failure);
+            return NotConnected($"transport: authentication handshake failed: {FailureText.Of(failure)}", failure, diagnose?.Invoke(ConnectionStage.Handshake, FailureText.Of(failure)));
         if (failure is OperationCanceledException { InnerException: TimeoutException })
-            return NotConnected("transport: authentication handshake failed: context deadline exceeded", failure);
+            return NotConnected("transport: authentication handshake failed: context deadline exceeded", failure, diagnose?.Invoke(ConnectionStage.Handshake, FailureText.TimedOut));
         HttpProtocolException? protocol = ProtocolErrorOf(failure);
         if (protocol is not null && EndsConnection(protocol))
         {
@@ -84,12 +85,11 @@ internal static class CallStatus
             return new CallException(code, $"stream terminated by RST_STREAM with error code: {ResetName(protocol.ErrorCode)}{hint}", failure);
         }
 
-        string why = FailureText.Of(failure);
-        if (!why.Contains("tls:", StringComparison.Ordinal) && failure.GetBaseException() is not TimeoutException)
-            why += advice;
+        string reason = FailureText.Of(failure);
+        string why = reason.Contains("tls:", StringComparison.Ordinal) || failure.GetBaseException() is TimeoutException ? reason : reason + advice;
         return wasSent
             ? new CallException(StatusCode.Unavailable, $"error reading from server: {why}", failure)
-            : NotConnected($"error reading server preface: {why}", failure);
+            : NotConnected($"error reading server preface: {why}", failure, diagnose?.Invoke(ConnectionStage.Greeting, reason));
     }
 
     /// <summary>True if the server has reset the stream with CANCEL.</summary>
@@ -117,8 +117,8 @@ internal static class CallStatus
 
     private static HttpProtocolException? ProtocolErrorOf(Exception failure) => failure as HttpProtocolException ?? failure.InnerException as HttpProtocolException;
 
-    private static CallException NotConnected(string description, Exception failure) =>
-        new(StatusCode.Unavailable, $"connection error: desc = {GoText.Quote(description)}", failure) { NeverSent = true };
+    private static CallException NotConnected(string description, Exception failure, ConnectionFault? fault) =>
+        new(StatusCode.Unavailable, $"connection error: desc = {GoText.Quote(description)}", failure) { NeverSent = true, Fault = fault };
 
     private static bool TryRead(HttpHeaders headers, out CallException? status)
     {

@@ -214,7 +214,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     {
         if (_connections.Disposed.IsCancellationRequested)
             return new CallException(StatusCode.Cancelled, CallStatus.Closing, failure) { NeverSent = !wasSent, IsDisposal = true };
-        return CallStatus.FromFailure(failure, wasSent, _hasAnswered ? "" : _advice);
+        return CallStatus.FromFailure(failure, wasSent, _hasAnswered ? "" : _advice, (stage, reason) => ConnectionFault.Diagnose(_address, stage, reason, ShownClient.Of(_options, _hasAnswered)));
     }
 
     /// <summary>Checks the headers of a response and throws if it is not gRPC.</summary>

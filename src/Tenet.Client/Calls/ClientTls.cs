@@ -24,7 +24,7 @@ internal sealed class ClientTls
     /// <exception cref="TrustException">A file cannot be read or used.</exception>
     public ClientTls(string? certificate, string? key, string? authority, string? serverName, ILogger? log = null)
     {
-        _serverName = serverName;
+        (CertificateFile, _serverName) = (certificate, serverName);
         _trust = new Trust(new TrustFiles(certificate ?? "", key ?? "", authority ?? ""), problem =>
         {
             if (problem is not null)
@@ -33,6 +33,8 @@ internal sealed class ClientTls
         if (!string.IsNullOrEmpty(authority) && _trust.Current.Verifier.IsEmpty)
             throw new TrustException(TrustPart.Cas, $"{authority} has no certificate");
     }
+
+    public string? CertificateFile { get; }
 
     /// <summary>True to accept any server certificate.</summary>
     public bool SkipsVerification { get; init; }

@@ -11,6 +11,9 @@ namespace Tenet.Client.Calls;
 /// </summary>
 internal static class FailureText
 {
+    public const string TimedOut = "i/o timeout";
+    public const string NoHandshake = "tls: first record does not look like a TLS handshake";
+
     private const string Closed = "EOF";
 
     public static string Of(Exception failure)
@@ -37,11 +40,11 @@ internal static class FailureText
             "tls: OpenSSL does not send this client's certificate, because its signature is too weak; sign it with SHA-256",
         _ when cause.Message.Contains("key too small", StringComparison.Ordinal) =>
             "tls: OpenSSL does not send this client's certificate, because a key is too small; use ECDSA, or RSA with 2048 bits",
-        TimeoutException => "i/o timeout",
+        TimeoutException => TimedOut,
         // A handshake fails without an inner exception only because of certificate checks.
         AuthenticationException { InnerException: null } => cause.Message.Contains("Callback", StringComparison.Ordinal)
             ? "tls: the program refused the server's certificate"
-            : "tls: first record does not look like a TLS handshake",
+            : NoHandshake,
         _ => null,
     };
 

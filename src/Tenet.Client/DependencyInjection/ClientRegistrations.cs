@@ -1,4 +1,5 @@
 using Tenet.Client.Calls;
+using Tenet.Client.Connections;
 
 namespace Tenet.Client;
 
@@ -20,7 +21,7 @@ internal sealed class ClientRegistrations
         if (!_isFirst)
         {
             _earlier.Add(Registration.Of(options));
-            (options.Endpoints, options.DiscoverySrv, options.Prefix) = ([], null, null);
+            (options.Endpoints, options.DiscoverySrv, options.Prefix, options.ConnectionFile) = ([], null, null, null);
         }
 
         _isFirst = false;
@@ -36,6 +37,7 @@ internal sealed class ClientRegistrations
         if (named.Length == 0)
             return;
         (options.Endpoints, options.DiscoverySrv) = (named[0].Endpoints, named[0].Domain);
+        options.ConnectionFile = named.LastOrDefault(static one => one.File.Length > 0)?.File;
         if (named.FirstOrDefault(one => !AreSame(one.Cluster, named[0].Cluster)) is { } other)
         {
             Problem = $"a client is registered for {string.Join(',', named[0].Cluster)} and for {string.Join(',', other.Cluster)}: "
@@ -58,11 +60,24 @@ internal sealed class ClientRegistrations
         return address.SocketPath ?? address.Root.Authority;
     }
 
-    /// <summary>The endpoints, discovery domain and prefix of one registration.</summary>
-    private sealed record Registration(IList<string> Endpoints, string? Domain, string Prefix)
+    /// <summary>A file that cannot be read counts as a cluster of its own, so that no other registration hides it.</summary>
+    private static IList<string> EndpointsIn(string file)
     {
-        public IList<string> Cluster => string.IsNullOrEmpty(Domain) ? Endpoints : [.. Endpoints, $"the domain {Domain}"];
+        try
+        {
+            return file.Length == 0 ? [] : [.. ConnectionFile.Read(file).Endpoints];
+        }
+        catch (ConnectionFileException unusable)
+        {
+            return [$"a file that cannot be used ({unusable.Message})"];
+        }
+    }
 
-        public static Registration Of(TenetClientOptions options) => new(options.Endpoints, options.DiscoverySrv, options.Prefix ?? "");
+    /// <summary>The endpoints, discovery domain, connection file and prefix of one registration.</summary>
+    private sealed record Registration(IList<string> Endpoints, string? Domain, string File, string Prefix)
+    {
+        public IList<string> Cluster { get; } = !string.IsNullOrEmpty(Domain) ? [.. Endpoints, $"the domain {Domain}"] : Endpoints.Count > 0 ? Endpoints : EndpointsIn(File);
+
+        public static Registration Of(TenetClientOptions options) => new(options.Endpoints, options.DiscoverySrv, options.ConnectionFile ?? "", options.Prefix ?? "");
     }
 }

@@ -11,6 +11,7 @@ internal static class ClientSettings
     private static readonly Dictionary<string, Action<TenetClientOptions, string>> s_settings = new(StringComparer.OrdinalIgnoreCase)
     {
         [nameof(TenetClientOptions.Endpoints)] = static (options, value) => options.Endpoints = Listed(value),
+        [nameof(TenetClientOptions.ConnectionFile)] = static (options, value) => options.ConnectionFile = value,
         [nameof(TenetClientOptions.User)] = static (options, value) => options.User = value,
         [nameof(TenetClientOptions.Password)] = static (options, value) => options.Password = value,
         [nameof(TenetClientOptions.Token)] = static (options, value) => options.Token = value,

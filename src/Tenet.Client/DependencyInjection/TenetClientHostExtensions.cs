@@ -16,8 +16,8 @@ public static class TenetClientHostExtensions
     /// <remarks>
     /// The options come from <c>ConnectionStrings:NAME</c>, then from the section <c>Tenet:Client:NAME</c>, then from
     /// <paramref name="configure"/>. A connection string is a list of endpoints (<c>http://a:2379,http://b:2379</c>) or has settings
-    /// (<c>Endpoints=a:2379,b:2379;User=app;Password=…;TrustedCaFile=ca.pem</c>). Options that are not valid stop the host's start; the
-    /// message names their keys.
+    /// (<c>Endpoints=a:2379,b:2379;User=app;Password=…;TrustedCaFile=ca.pem</c>, or <c>ConnectionFile=app/connection.json</c>). Options
+    /// that are not valid stop the host's start; the message names their keys.
     /// </remarks>
     /// <param name="builder">The host's builder.</param>
     /// <param name="name">The name of the cluster in the configuration.</param>

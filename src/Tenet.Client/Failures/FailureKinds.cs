@@ -59,7 +59,7 @@ internal static class FailureKinds
         if (failure.IsDisposal || failure is ClientDisposedException)
             return new ClientDisposedException(code, text, inner) { NeverSent = neverSent };
         if (IsTemporary(failure))
-            return new UnavailableException(code, text, inner) { NeverSent = neverSent };
+            return new UnavailableException(code, text, inner) { NeverSent = neverSent, Fault = failure.Fault };
         if (IsDenied(failure))
             return new AccessDeniedException(code, text, inner);
         if (text == EtcdErrors.Compacted.Message)

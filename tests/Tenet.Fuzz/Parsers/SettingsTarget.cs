@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Microsoft.Extensions.Configuration;
 using Tenet.App.Checking;
 using Tenet.App.CommandLine;
@@ -7,6 +8,7 @@ using Tenet.App.Setup;
 using Tenet.Archive;
 using Tenet.Client;
 using Tenet.Client.Calls;
+using Tenet.Client.Connections;
 using Tenet.Foundation.Net;
 using Tenet.Foundation.Net.Names;
 using Tenet.Foundation.Randomness;
@@ -47,6 +49,12 @@ internal sealed class SettingsTarget : ParserTarget
             - {name: N, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         """;
 
+    private const string Connection = """
+        // note
+        {"version": 1, "endpoints": ["https://a.test:2379", "[::1]:2379", "unixs:/a",],
+         "cacert": "ca.crt", /* note */ "cert": "a\\b\u00fc.crt", "key": "/tls.key"}
+        """;
+
     private const string Unit = "[Service]\n# note\nEnvironment=\"A=a b\" 'B=\\x41\\101\\u0041'\nExecStart=-etcd --name %H \\\n $A ${B}\n";
     private const string Variables = "# note\nexport A=1\nB=\"a\\\"$A\\\nb\"\nC='c' # note\n";
 
@@ -83,12 +91,20 @@ internal sealed class SettingsTarget : ParserTarget
             Text("host and port", ["[::1]:2379", "a.test:1"], static text => HostAndPort.Parse(text)),
             Text("archive's URL", ["file:///a%20b", "s3://bucket/a?endpoint=http://a.test:1"], ArchiveAddress.Parse).Or<FormatException>(),
             Text("connection string", ["Endpoints=a.test:1,b.test:2;User='a';DialTimeout=00:00:02;SendBytesMax=9"], static text => ClientSettings.Parse([text]).ConfigurationProblems.Count == 0),
+            Utf8("connection file", [Connection, """{"version":1,"link":"../a.json"}"""], ReadConnection).Or<ConnectionFileException>(),
+            new Row("connection file in UTF-16", [Encoding.Unicode.GetBytes("\uFEFF" + Connection)], ReadConnection).Or<ConnectionFileException>(),
             Text("HTTPS_PROXY", ["http://u:p%40@proxy.test:3128"], static text => ChooseProxy(text, "")),
             Text("NO_PROXY", [".b.test,*.c.test:1,10.0.0.0/8,[::2]:1,fd00::/8"], static text => ChooseProxy("proxy.test:3128", text)),
             Text("resolv.conf", ["nameserver ::1\nsearch a.test b.test\noptions ndots:2 timeout:3 attempts:1 rotate\n"], static text =>
                 Holds(ResolverSettings.Parse(text.Split('\n')) is { Attempts: > 0, Timeout.TotalSeconds: >= 1 and <= 30 }, "a lookup is tried, and ends")),
             Utf8("hosts", ["::1 six\n127.0.0.1 a.test a # note\n"], bytes => ReadHosts(OnDisk("hosts", bytes))).Or<OperationCanceledException>(),
         ];
+    }
+
+    private static object ReadConnection(byte[] bytes)
+    {
+        ConnectionFile file = ConnectionFileParser.Parse(bytes, "file");
+        return Holds(ConnectionFileParser.Parse(file.ToBytes(), "file").ToBytes().SequenceEqual(file.ToBytes()) && file.Endpoints.All(file.Has), "a connection file is read back");
     }
 
     private static byte[] DamageValue(SeededRandom random, byte[] flag)

@@ -53,6 +53,9 @@ internal static class Tool
         // Variables of the machine must not configure the servers and tools under test.
         foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("ETCD", StringComparison.Ordinal) || name.StartsWith("AWS_", StringComparison.Ordinal)).ToList())
             start.Environment.Remove(name);
+
+        // Nor must the current context of whoever runs the tests.
+        start.Environment["TENET_CONTEXTS"] = Path.Combine(AppContext.BaseDirectory, "no-contexts");
         return Start(start, environment);
     }
 
