@@ -44,7 +44,11 @@ internal static class StatusCommand
         MemberSearch search = new(questions, session.Addresses, globals.KnownEndpoints);
         HealthSurvey survey = await search.SurveyAsync();
         HealthVerdict verdict = ClusterVerdict.Of(survey);
+        foreach (Finding finding in verdict.Findings)
+            finding.Remedy = session.InAdvice(finding.Remedy);
         Show(session, survey, verdict);
+        if (survey.IsUnlisted)
+            await session.CheckConnectionAsync(session.Cancellation);
         if (bundle is not null)
             await StatusBundle.WriteAsync(bundle, survey, verdict, member => questions.DetailsAsync(search.EndpointOf(member), member), session.Console.Error);
         return verdict.State switch

@@ -10,9 +10,9 @@ internal static partial class Help
 {
     private static readonly HashSet<string> Globals =
     [
-        "--auth-jwt-token", "--cacert", "--cert", "--command-timeout", "--debug", "--dial-timeout", "--discovery-srv", "--discovery-srv-name", "--endpoints", "--help", "--hex",
-        "--insecure-discovery", "--insecure-skip-tls-verify", "--insecure-transport", "--keepalive-time", "--keepalive-timeout", "--key", "--max-recv-bytes", "--max-request-bytes",
-        "--password", "--timeout", "--user", "--write-out",
+        "--auth-jwt-token", "--cacert", "--cert", "--command-timeout", "--context", "--debug", "--dial-timeout", "--discovery-srv", "--discovery-srv-name", "--endpoints", "--help",
+        "--hex", "--insecure-discovery", "--insecure-skip-tls-verify", "--insecure-transport", "--keepalive-time", "--keepalive-timeout", "--key", "--max-recv-bytes",
+        "--max-request-bytes", "--password", "--timeout", "--user", "--write-out",
     ];
 
     public static string Summarise(string text)
