@@ -32,7 +32,7 @@ public sealed class ContextTests : IDisposable
         Assert.Matches($@"^CURRENT +NAME +ENDPOINTS +FILE\n\* +prod +{prod.Url} +{prod.Files.Path}\n +staging +{staging.Endpoint} .*\n +local .*\n$", (await RunAsync("context list")).Out);
         JsonArray listed = JsonNode.Parse((await RunAsync("context list -w json")).Out)!.AsArray();
         Assert.Equal(["prod"], listed.Where(static one => (bool)one!["current"]!).Select(static one => (string)one!["name"]!));
-        (await RunAsync("context list -w table")).Says(0, "| staging |");
+        (await RunAsync("context list -w table")).Says(0, "│ staging │");
     }
 
     [Fact]

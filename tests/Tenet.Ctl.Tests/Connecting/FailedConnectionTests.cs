@@ -74,7 +74,7 @@ public sealed class FailedConnectionTests
     public async Task Commands_that_etcdctl_has_keep_its_text_and_exit_code()
     {
         string[] flags = [$"--endpoints=127.0.0.1:{Ports.Next()}", "--command-timeout=300ms"];
-        foreach (string line in (string[])["get a", "member list", "user revoke app role"])
+        foreach (string line in (string[])["get a", "put a b", "member list"])
         {
             (int code, _, string error) = await Tool.RunAsync([.. flags, .. line.Split(' ')]);
             Assert.Equal(1, code);
