@@ -91,8 +91,9 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     /// <exception cref="FormatException">The endpoint is malformed.</exception>
     public ClientInvoker At(string endpoint) => _parent?.At(endpoint).Below(Keys) ?? _single.GetOrAdd((endpoint, KeepsLoginsSecret), static (key, parent) =>
     {
-        // An ordered pool must not take a member's answer about itself for a sign that it has a quorum.
-        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => !parent.Pool.IsOrdered && known.Channel.Endpoint == key.Endpoint)
+        // An ordered pool must not take a member's answer about itself for a sign that it has a quorum. And the pool's channels refuse no login.
+        bool mayShare = !parent.Pool.IsOrdered && (!key.KeepsLoginsSecret || parent.UsesTls(key.Endpoint));
+        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => mayShare && known.Channel.Endpoint == key.Endpoint)
             ?? new RoutedEndpoint(new Channel(key.Endpoint, parent._channels with { KeepsLoginsSecret = key.KeepsLoginsSecret }), parent._log);
         return new ClientInvoker(parent, new EndpointPool([place], parent._probes, parent._channels, parent._log), parent.Keys);
     }, this);

@@ -34,10 +34,10 @@ internal sealed class ClientFiles(string directory) : IDisposable
             if (File.Exists(Key))
                 former.ImportFromPem(File.ReadAllText(Key));
             using X509Certificate2? earlier = File.Exists(Certificate) ? X509Certificate2.CreateFromPem(File.ReadAllText(Certificate)) : null;
-            if (earlier is null ? !File.Exists(Ca) && !File.Exists(Connection) : earlier.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == user)
+            if (earlier is null ? !File.Exists(Ca) && !HasForeignConnection() : earlier.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == user)
                 return _key.ExportSubjectPublicKeyInfo();
         }
-        catch (Exception failure) when (failure is ArgumentException or CryptographicException)
+        catch (Exception failure) when (failure is ArgumentException or CryptographicException or ConnectionFileException)
         {
             // Files of another kind are refused as those of another user are.
         }
@@ -66,6 +66,8 @@ internal sealed class ClientFiles(string directory) : IDisposable
     }
 
     public void Dispose() => _key.Dispose();
+
+    private bool HasForeignConnection() => File.Exists(Connection) && ConnectionFile.ReadOne(Connection).Cert != Path.GetFullPath(Certificate);
 
     /// <summary>The client that could read the former key must be able to read this one.</summary>
     private UnixFileMode InheritAccess(PrivateFile key) =>

@@ -106,7 +106,7 @@ internal sealed class EndpointSource : IAsyncDisposable
         string[] urls =
         [
             .. response.Members.Where(static member => member.Name.Length > 0 && !member.IsLearner).SelectMany(static member => member.ClientURLs)
-                .Where(url => !_options.UsesTls || !url.StartsWith("http://", StringComparison.Ordinal))
+                .Where(url => !_options.UsesTls || !url.StartsWith("http://", StringComparison.Ordinal)).Where(url => !_invoker.ExposesLogin(url))
                 .Where(url => isLocal || !IsThisMachine(url)).Order(StringComparer.Ordinal),
         ];
 
