@@ -74,7 +74,7 @@ public sealed class RollbackTests
     [InlineData("rollback /a/ --all --to 1 --yes", 128, "choose one")]
     [InlineData("rollback /a/ --to 0 --yes", 128, "is no revision")]
     [InlineData("rollback /a/ --to 10 --yes", 1, "the cluster is at revision 2. A duration needs a unit")]
-    [InlineData("rollback /a/ --to 1 --yes -w table", 4, "not supported")]
+    [InlineData("rollback /a/ --to 1 --yes -w fields", 4, "not supported")]
     [InlineData("rollback /a/ --yes", 1, "\"to\" not set")]
     [InlineData("diff /a/ --from 2 --to 1", 128, "swap them")]
     [InlineData("rol list", 0, "")]

@@ -74,9 +74,8 @@ internal sealed class TlsCluster : IAsyncDisposable
         await RunUntilWellAsync($"member add {_peers[member].Name} --peer-urls {_peers[member].PeerUrls[0]}", other);
         await StartAsync(member, InitialClusterState.Existing);
 
-        // The new member asks only peers that it is connected with, and reads only an archive that has an entry of its own log.
-        await RunUntilWellAsync(_archives ? "backup now" : "user list", member);
-        await RunUntilWellAsync("status", member);
+        // A member needs a moment to connect with all peers, and trusts an archive only once that has an entry of its own log.
+        await RunUntilWellAsync("history --only 2 --author root", member);
     }
 
     public async ValueTask DisposeAsync()
@@ -109,6 +108,7 @@ internal sealed class TlsCluster : IAsyncDisposable
                 SnapshotCount = 10,
                 SnapshotCatchUpEntries = 2,
                 MaxTransactionOperations = 2,
+                ClientCertAuth = true,
                 UnsafeNoFsync = true,
                 BcryptCost = 4,
             },
