@@ -126,7 +126,7 @@ internal sealed class YamlTree : IParser
         {
             long line = _source.Current!.Start.Line;
             if (ReadNode().Start is not Scalar name)
-                throw new KeyFileException(line, "A name must be a text. A value that begins with {, such as a template, needs quotes.");
+                throw new KeyFileException(line, "A name must be a text. One that begins with { or [ needs quotes.");
             YamlEvents.RequireVisible(name);
             Item item = new(name, ReadValue());
             if (start.Style == MappingStyle.Flow && item.Value.Start is Scalar { Style: ScalarStyle.Plain, Value: "" })
