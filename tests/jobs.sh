@@ -102,7 +102,8 @@ long advice-gibibyte 300s  command='tests/advice/run.sh gibibyte' needs='native 
 area archive
 gate utl              25s  project=Utl needs=etcd
 long salvage         150s  project=Utl tests=.Salvage.
-long undo-model      300s  project=Ctl tests='.TimelineModelTests. .ClusterModelTests.'
+long undo-model      300s  project=Ctl tests=.TimelineModelTests.
+long undo-cluster    120s  project=Ctl tests=.ClusterModelTests.
 long backups          80s  project=Interop needs='native etcd s3' tests='.Offline. .AwsSettingsTests.' reads=tests/Tenet.Utl.Tests/Archives
 long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
 

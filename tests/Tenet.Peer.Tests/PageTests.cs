@@ -47,6 +47,7 @@ public sealed class PageTests : IAsyncLifetime
     [InlineData("POST", "/members/standing", 405, "Method Not Allowed\n", false)]
     [InlineData("GET", "/members/database", 405, "Method Not Allowed\n", false)]
     [InlineData("POST", "/members/database?to=x", 400, "expected the parameters to and index, in hexadecimal\n", false)]
+    [InlineData("GET", "/members/past", 405, "Method Not Allowed\n", false)]
     [InlineData("POST", "/version", 405, "Method Not Allowed\n", false)]
     [InlineData("POST", "/downgrade/enabled", 405, "Method Not Allowed\n", false)]
     [InlineData("POST", "/members/hashkv", 405, "Method Not Allowed\n", false)]
