@@ -34,6 +34,17 @@ internal static class Ports
         }
     }
 
+    /// <summary>The first of three ports in a row, as <c>tenet init --port</c> takes them.</summary>
+    public static int NextThree()
+    {
+        while (true)
+        {
+            int first = Next();
+            if (Next() == first + 1 && Next() == first + 2)
+                return first;
+        }
+    }
+
     /// <summary>It does not listen: a child process holds copies of all sockets until its program starts, and a listening one would keep the port taken.</summary>
     private static bool CanBind(int port)
     {

@@ -9,6 +9,7 @@ using Tenet.Peer;
 using Tenet.Peer.Tests.Support;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Leasepb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.TestSupport.Http2;
 using Tenet.TestSupport.Mutation;
 using Pb = Tenet.Protocol.Raftpb;
@@ -29,6 +30,7 @@ internal sealed class PeerPortTarget : FuzzTarget
         ("POST /raft/snapshot", Snapshot),
         ("POST /leases", static random => Message(random, LeaseKeepAliveRequest.Descriptor)),
         ("POST /leases/internal", static random => Message(random, LeaseInternalRequest.Descriptor)),
+        ("POST /members/past", static random => Message(random, PeerPastRequest.Descriptor)),
         ("GET /members/hashkv", static random => TextMutator.Damage(random, "{\"revision\":0}"u8.ToArray())),
         ("GET /raft/stream/message/2", static _ => []),
         ("GET /raft/stream/msgapp/2", static _ => []),

@@ -8,7 +8,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 {
     private readonly Scratch _scratch = new();
 
-    public int Port { get; set; } = ThreePorts();
+    public int Port { get; set; } = Ports.NextThree();
 
     public string Url => $"https://127.0.0.1:{Port}";
 
@@ -77,17 +77,6 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         await (Member?.DisposeAsync() ?? default);
         _scratch.Dispose();
     }
-
-    public static int ThreePorts()
-    {
-        while (true)
-        {
-            int first = Ports.Next();
-            if (Ports.Next() == first + 1 && Ports.Next() == first + 2)
-                return first;
-        }
-    }
-
     public Task<ToolResult> RunAsync(string program, params string[] arguments) => Tool.RunAsync(Programs(program).FileName, [.. Programs(program).Prefix, .. arguments], null, Variables);
 
     [GeneratedRegex(@"tenet1\.\S+")]

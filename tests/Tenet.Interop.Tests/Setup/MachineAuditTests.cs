@@ -63,7 +63,7 @@ public sealed class MachineAuditTests
         await using Installed machine = new("n1");
         await machine.ServeAsync("init", "--audit-log", machine[Log]);
         await machine.Member!.StopAsync();
-        (int former, machine.Port) = (machine.Port, Installed.ThreePorts());
+        (int former, machine.Port) = (machine.Port, Ports.NextThree());
         await machine.ServeAsync("init");
         Assert.Equal($"https://127.0.0.1:{machine.Port + 1} from https://127.0.0.1:{former + 1}", await FieldsAsync(machine, "machine/move", "ok", "peer_url detail"));
 

@@ -14,7 +14,7 @@ public sealed class MoveTests
         string token = await first.ServeAsync("init");
         await Task.WhenAll(second.ServeAsync("join", token), third.ServeAsync("join", token));
         await first.ControlAsync("put", "a", "1");
-        await MoveAsync([Installed.ThreePorts(), Installed.ThreePorts(), Installed.ThreePorts()]);
+        await MoveAsync([Ports.NextThree(), Ports.NextThree(), Ports.NextThree()]);
         await MoveAsync([second.Port, third.Port, first.Port]);
 
         await using Installed fourth = new("n4");
@@ -44,7 +44,7 @@ public sealed class MoveTests
         foreach (Installed machine in (Installed[])[first, second, standby])
         {
             await machine.Member!.KillAsync();
-            machine.Port = Installed.ThreePorts();
+            machine.Port = Ports.NextThree();
         }
 
         string[] command = ["init", "--peer", $"127.0.0.1:{standby.Port + 1}"];

@@ -121,6 +121,21 @@ public sealed class PackageFeed : IAsyncLifetime
         return _directory[$"{folder}/{tool}"];
     }
 
+    /// <summary>Starts a cluster of <c>tenet init</c>, and runs commands with <c>tenetctl</c> on its machine.</summary>
+    public async Task RunOnNewMachineAsync(string script)
+    {
+        string place = $"TENET_DIR={_directory["machine"]}";
+        string[] init = ["init", "--name", "machine", "--host", "127.0.0.1", "--port", $"{Ports.NextThree()}", "--log-outputs", "machine.log"];
+        _members.Add(Command.Start(_directory.Path, "env", [place, await InstallAsync("tenet", "machine-tools"), .. init]));
+        string tenetctl = await InstallAsync("tenetctl", "machine-tools");
+        string[] shell = [place, $"PATH={Path.GetDirectoryName(tenetctl)}:{Environment.GetEnvironmentVariable("PATH")}", "sh", "-ec"];
+        await Eventually.TrueAsync(
+            "the cluster has its users",
+            async _ => (await RunAsync("env", [.. shell, "tenetctl auth status || true"])).Contains("Authentication Status: true", StringComparison.Ordinal),
+            TimeSpan.FromMinutes(1));
+        await RunAsync("env", [.. shell, script]);
+    }
+
     private async Task PackAsync()
     {
         if (Published is not null)

@@ -83,6 +83,14 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
     }
 
     [Fact]
+    public async Task A_service_connects_with_its_issued_file_and_undoes_a_change()
+    {
+        (string Language, string Text)[] blocks = [.. Document.Below("docs/recipes.md", "Who changed a setting, and how to undo it")];
+        await feed.RunOnNewMachineAsync(blocks[0].Text);
+        Assert.Equal(blocks[2].Text.Trim(), await feed.RunProgramAsync("undo", blocks[1].Text));
+    }
+
+    [Fact]
     public Task The_service_of_three_instances_builds_as_its_page_says() => feed.BuildAsync("billing", Document.Blocks(ServiceSampleTests.Page, "csharp").Single());
 
     [Fact]
