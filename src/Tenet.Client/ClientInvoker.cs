@@ -74,6 +74,9 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     /// <summary>The prefix of all keys.</summary>
     internal PrefixedMessages Keys { get; }
 
+    /// <summary>The settings of all connections.</summary>
+    internal ChannelOptions Channels => _channels;
+
     internal TimeProvider Time => _channels.Time;
 
     internal int SendBytesMax => _channels.SendBytesMax;

@@ -55,6 +55,7 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
         Elections = new Elections(queue, this, _history);
         Cluster = new Cluster(invoker, limited);
         Maintenance = new Maintenance(invoker, limited);
+        Quotas = new Quotas(invoker, limited);
         Auth = new Auth(invoker, limited);
         History = new KeyHistory(invoker, limited);
     }
@@ -96,18 +97,22 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
     /// <summary>Takes part in leader elections.</summary>
     public Elections Elections { get; }
 
-    /// <summary>Lists and changes the members of the cluster.</summary>
+    /// <summary>Says whether the cluster is well, and lists and changes its members.</summary>
     public Cluster Cluster { get; }
 
-    /// <summary>Maintenance of the cluster and its members: status, snapshots, alarms, defragmentation.</summary>
+    /// <summary>Maintenance of the cluster and its members: space, backups, snapshots, alarms, defragmentation.</summary>
     public Maintenance Maintenance { get; }
+
+    /// <summary>Limits the bytes and the keys below a prefix.</summary>
+    public Quotas Quotas { get; }
 
     /// <summary>Manages users, roles and permissions.</summary>
     public Auth Auth { get; }
 
     /// <summary>
     /// Returns a view of the cluster in which all keys have a prefix: with the prefix <c>app/</c>, the key <c>greeting</c> is <c>app/greeting</c>
-    /// for other clients. That holds for everything that takes or returns a key: ranges, transactions, watches, locks, elections, permissions.
+    /// for other clients. That holds for everything that takes or returns a key: ranges, transactions, watches, locks, elections, permissions,
+    /// quotas, usage.
     /// </summary>
     /// <remarks>
     /// The view uses the connections and renewals of this client. Disposing it does nothing. A condition or a key that was made for the view has

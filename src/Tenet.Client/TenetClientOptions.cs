@@ -110,6 +110,7 @@ public sealed partial class TenetClientOptions
     public bool InlineContinuations { get; set; }
 
     /// <summary>Opens the connection to an endpoint (the argument) instead of a socket. For members in the same process.</summary>
+    /// <remarks>The status of the cluster and of its archive then comes only from the endpoints, and not from other members' client URLs.</remarks>
     public Func<string, CancellationToken, ValueTask<Stream>>? Connect { get; set; }
 
     /// <summary>

@@ -1,9 +1,9 @@
 using System.Buffers;
 using Google.Protobuf;
+using Tenet.Client.Health;
 using Tenet.Json;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
-using Tenet.WebConsole.Health;
 
 namespace Tenet.WebConsole;
 

@@ -1,7 +1,7 @@
 using System.Text;
+using Tenet.Client.Health;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
-using Tenet.WebConsole.Health;
 
 namespace Tenet.WebConsole.Tests;
 

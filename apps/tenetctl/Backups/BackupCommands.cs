@@ -1,3 +1,4 @@
+using Tenet.Client.Backups;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Usage;
@@ -30,10 +31,8 @@ internal static class BackupCommands
         Example = "tenetctl backup status",
         Run = invocation => RunAsync(globals, invocation, static async (session, calls) =>
         {
-            ArchiveSurvey survey = await WriterSearch.RunAsync(session, calls);
-            if (survey.Writers.Count > 0)
-                survey = await TakeoverSurvey.RunAsync(session, calls, survey);
-            Verdict verdict = Verdict.Of(survey);
+            ArchiveSurvey survey = await TakeoverSurvey.RunAsync(ArchiveCalls.Link(session, calls), ArchiveCalls.ForTerminal);
+            ArchiveVerdict verdict = ArchiveVerdict.Of(survey);
             session.Display.Show(BackupReports.Status(survey, verdict));
             if (survey.Writers.Count == 0)
                 throw new CommandException(ExitCode.Error, verdict.Text);

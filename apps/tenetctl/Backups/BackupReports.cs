@@ -1,4 +1,5 @@
 using System.Globalization;
+using Tenet.Client.Backups;
 using Tenet.CommandLine;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Usage;
@@ -13,7 +14,7 @@ internal static class BackupReports
     private const string Unknown = "not known";
     private const string NoneYet = "none yet";
 
-    public static Report Status(ArchiveSurvey survey, Verdict verdict) => new()
+    public static Report Status(ArchiveSurvey survey, ArchiveVerdict verdict) => new()
     {
         Simple = writer =>
         {

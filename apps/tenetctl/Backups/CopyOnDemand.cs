@@ -1,3 +1,4 @@
+using Tenet.Client.Backups;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -20,9 +21,9 @@ internal static class CopyOnDemand
     {
         for (bool mayRepeat = true; ; mayRepeat = false)
         {
-            ArchiveSurvey survey = await WriterSearch.RunAsync(session, calls);
+            ArchiveSurvey survey = await WriterSearch.RunAsync(ArchiveCalls.Link(session, calls), ArchiveCalls.ForTerminal);
             if (survey.Writers is not [ArchiveAnswer writer, ..])
-                throw new CommandException(ExitCode.Error, Verdict.Of(survey).Text);
+                throw new CommandException(ExitCode.Error, ArchiveVerdict.Of(survey).Text);
             await using Session one = session.At(writer.Endpoint, calls);
             bool isSent = false;
             try

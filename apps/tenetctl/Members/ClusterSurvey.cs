@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Surveys;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Protocol.Errors;
@@ -91,7 +92,8 @@ internal sealed class ClusterSurvey
         Member? owner = Members.FirstOrDefault(member => member.ClientURLs.Contains(url));
         bool endangersLogin = client.Invoker.ExposesLogin(url);
         ClientInvoker calls = (owner is { IsLearner: true } || endangersLogin ? anonymous : client).Invoker;
-        MemberReply<StatusResponse> reply = await MemberCall.TryAsync(session, () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded));
+        MemberReply<StatusResponse> reply = await MemberCall.TryAsync(
+            () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded), session.Cancellation);
         bool wantsLogin = reply.Failure?.Message == EtcdErrors.UserNameIsEmpty.Message;
 
         // Commands go on with their login at the URL that has answered. So this call has only shown that the member runs.

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Text.Json;
+using Tenet.Client.Calls;
 using Tenet.Ctl.Connection;
 using Tenet.Foundation.Net;
 

@@ -1,8 +1,10 @@
+using Tenet.Client.Calls;
+using Tenet.Client.Health;
+using Tenet.Client.Surveys;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Protocol.Tenetpb;
-using Tenet.WebConsole.Health;
 
 namespace Tenet.Ctl.Overview;
 
@@ -40,9 +42,11 @@ internal static class StatusCommand
             throw new CommandException(ExitCode.BadArguments, "status command takes no arguments");
         await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
         session.Display.RequireOwnFormat();
-        MemberQuestions questions = new(session, globals);
-        MemberSearch search = new(questions, session.Addresses, globals.KnownEndpoints);
-        HealthSurvey survey = await search.SurveyAsync();
+        TimeSpan limit = TimeSpan.FromSeconds(globals.CommandTimeout.IsGiven ? Math.Clamp(globals.CommandTimeout.Value.TotalSeconds, 0.001, 3_600) : 3);
+        SurveyLink link = new(session.Calls, limit, session.Cancellation);
+        MemberQuestions questions = new(link);
+        MemberSearch search = new(link, questions, globals.KnownEndpoints);
+        HealthSurvey survey = await SurveyAsync(session, search);
         HealthVerdict verdict = ClusterVerdict.Of(survey);
         foreach (Finding finding in verdict.Findings)
             finding.Remedy = session.InAdvice(finding.Remedy);
@@ -57,6 +61,18 @@ internal static class StatusCommand
             ClusterVerdict.Impaired => ExitCode.Error,
             _ => ExitCode.BadConnection,
         };
+    }
+
+    private static async Task<HealthSurvey> SurveyAsync(Session session, MemberSearch search)
+    {
+        try
+        {
+            return await search.SurveyAsync();
+        }
+        catch (CallException refusal)
+        {
+            throw session.ToCommandException(refusal);
+        }
     }
 
     private static void Show(Session session, HealthSurvey survey, HealthVerdict verdict)

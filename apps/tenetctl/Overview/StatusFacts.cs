@@ -1,9 +1,9 @@
+using Tenet.Client.Health;
 using Tenet.Ctl.Usage;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
-using Tenet.WebConsole.Health;
 using static Tenet.Protocol.Findings.Phrases;
 
 namespace Tenet.Ctl.Overview;

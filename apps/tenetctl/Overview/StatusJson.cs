@@ -1,12 +1,12 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Tenet.Client.Health;
 using Tenet.Ctl.Pki;
 using Tenet.Ctl.Usage;
 using Tenet.Foundation;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
-using Tenet.WebConsole.Health;
 
 namespace Tenet.Ctl.Overview;
 

@@ -1,8 +1,8 @@
+using Tenet.Client.Health;
 using Tenet.Ctl.Usage;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
-using Tenet.WebConsole.Health;
 
 namespace Tenet.Ctl.Overview;
 

@@ -1,11 +1,10 @@
 using Google.Protobuf;
+using Tenet.Client;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Pki;
 using Tenet.Offline.Space;
-using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Space;
@@ -33,7 +32,7 @@ internal static class QuotaCommands
         command.Run = invocation =>
         {
             limits.Check();
-            return PkiCalls.RunAsync(globals, invocation, session => SetAsync(session, Bytes.Of(invocation.Arguments[0]), limits), Unimplemented);
+            return PkiCalls.RunAsync(globals, invocation, session => SetAsync(session, Keys.Bytes.Of(invocation.Arguments[0]), limits), Unimplemented);
         };
         return command;
     }
@@ -49,17 +48,19 @@ internal static class QuotaCommands
     {
         Example = "tenetctl quota delete /registry/events/",
         CheckArguments = OnePrefix,
-        Run = invocation => PkiCalls.RunAsync(globals, invocation, session => DeleteAsync(session, Bytes.Of(invocation.Arguments[0])), Unimplemented),
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, session => DeleteAsync(session, Keys.Bytes.Of(invocation.Arguments[0])), Unimplemented),
     };
 
     private static string? OnePrefix(IReadOnlyList<string> arguments) => arguments is [{ Length: > 0 }] ? null : "give one prefix that is not empty";
 
+    private static Quotas QuotasOf(Session session) => new(session.Calls, session.Bounded);
+
     private static async Task<Report> SetAsync(Session session, ByteString prefix, QuotaFlags limits)
     {
-        QuotaList all = await session.AskAsync(Routes.QuotaList, new());
-        PrefixQuota old = all.Quotas.FirstOrDefault(other => other.Quota.Prefix == prefix)?.Quota ?? new() { Prefix = prefix };
-        QuotaList set = await session.AskAsync(Routes.QuotaSet, limits.ApplyTo(old));
-        QuotaFill fill = set.Quotas[0];
+        Quotas quotas = QuotasOf(session);
+        IReadOnlyList<QuotaFill> all = await quotas.FillsAsync(session.Cancellation);
+        PrefixQuota old = all.FirstOrDefault(other => other.Quota.Prefix == prefix)?.Quota ?? new() { Prefix = prefix };
+        QuotaFill fill = await quotas.PutAsync(limits.ApplyTo(old), session.Cancellation);
         return Listed([fill], QuotaReport.FillOf(fill) switch
         {
             > 1 => "The prefix is already over its quota. Its keys stay, and new ones are refused.",
@@ -71,13 +72,13 @@ internal static class QuotaCommands
 
     private static async Task<Report> ListAsync(Session session)
     {
-        QuotaList list = await session.AskAsync(Routes.QuotaList, new());
-        return Listed(list.Quotas, list.Quotas.Count == 0 ? "No prefix has a quota." : null);
+        IReadOnlyList<QuotaFill> fills = await QuotasOf(session).FillsAsync(session.Cancellation);
+        return Listed(fills, fills.Count == 0 ? "No prefix has a quota." : null);
     }
 
     private static async Task<Report> DeleteAsync(Session session, ByteString prefix)
     {
-        await session.AskAsync(Routes.QuotaDelete, new() { Prefix = prefix });
+        await QuotasOf(session).RemoveAsync(prefix, session.Cancellation);
         return Listed([], $"Quota of {SpaceText.Name(prefix)} deleted");
     }
 

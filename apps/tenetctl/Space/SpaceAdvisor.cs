@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Client.Space;
 using Tenet.Ctl.Changes;
 using Tenet.Foundation.Text;
 using Tenet.Offline.Space;

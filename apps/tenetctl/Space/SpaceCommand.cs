@@ -2,11 +2,13 @@ using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Past;
+using Tenet.Client.Space;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
+using Tenet.Ctl.Times;
 using Tenet.Offline.Space;
-using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -17,9 +19,6 @@ namespace Tenet.Ctl.Space;
 /// <summary><c>usage</c></summary>
 internal static class SpaceCommand
 {
-    /// <summary>A member may have to read gigabytes from its disk.</summary>
-    private static readonly TimeSpan CountTimeout = TimeSpan.FromMinutes(5);
-
     public static Command Create(GlobalFlags globals)
     {
         Command command = new("usage [options] [prefix]", "Shows which prefixes and keys take the space and get the writes")
@@ -69,28 +68,27 @@ internal static class SpaceCommand
 
     private static async Task<SpaceReport> ReportAsync(Session session, GlobalFlags globals, SpaceRequest request, bool isByWrites)
     {
-        // This short call comes first, so that an endpoint that is down fails within the usual time.
-        StatusResponse? status = await StatusAsync(session);
-        CallOptions counting = globals.CommandTimeout.IsGiven ? session.Bounded : new() { Timeout = CountTimeout };
-        SpaceReport report = await AskAsync(session, request, counting) is { } space ? new(space, isByWrites) : await ReadAsync(session, request, status, isByWrites);
+        CallOptions counting = globals.CommandTimeout.IsGiven ? session.Bounded : SpaceReader.Counting;
+        SpaceReader reader = new(session.Calls, session.Bounded, counting, session.Cancellation) { MayRead = !isByWrites };
+        SpaceCount count = await CountAsync(reader, request, session.Console);
+        SpaceReport report = new(count.Space, isByWrites) { KnowsHistory = count.KnowsHistory };
         if (!SpaceAdvisor.IsNeeded(report.Space))
             return report;
 
         SpaceResponse? whole = report.Space;
         if (!request.Prefix.IsEmpty)
-            whole = report.KnowsHistory ? await AskAsync(session, new(request) { Prefix = ByteString.Empty }, counting) : null;
+            whole = report.KnowsHistory ? await reader.AskAsync(new(request) { Prefix = ByteString.Empty }) : null;
         if (whole is null)
             return report with { Advice = SpaceAdvisor.WithoutPrefix };
         MemberListResponse members = await session.TryCallAsync(ClusterMethods.MemberList, new(), session.Bounded);
-        bool isCorrupt = status is not null && PagedSpace.HasAlarm(status, AlarmType.Corrupt);
-        if (isCorrupt)
+        if (count.IsCorrupt)
             return report with { Advice = SpaceAdvisor.WhileCorrupt };
         if (whole.Decision is not { } decision || decision.Limits[0].IsFull || Raiser(decision, whole.Header.MemberId, members) is not { ClientURLs: [var url, ..] } raiser)
             return report with { Advice = await AdviseAsync(whole, endpoint: null, members.Members.Count) };
 
         // Only the member that has raised the alarm knows why.
         bool mayAsk = !session.Calls.ExposesLogin(url);
-        (bool answers, SpaceResponse? its) = mayAsk ? await AskOneAsync(session, url, new(request) { Prefix = ByteString.Empty }, counting) : (false, null);
+        (bool answers, SpaceResponse? its) = mayAsk ? await reader.AskOneAsync(url, new(request) { Prefix = ByteString.Empty }) : (false, null);
 
         // A command for the whole cluster would wait for a member that is down.
         SpaceAdvice advice = await AdviseAsync(its ?? whole, its is null ? null : url, answers ? members.Members.Count : 1);
@@ -127,60 +125,24 @@ internal static class SpaceCommand
         }
     }
 
-    private static async Task<SpaceReport> ReadAsync(Session session, SpaceRequest request, StatusResponse? status, bool isByWrites) => isByWrites
-        ? throw new CommandException(ExitCode.BadFeature, "this member cannot tell the writes: it is etcd, an older Tenet or a gRPC proxy. Leave out --sort")
-        : new(await PagedSpace.CountAsync(session, request, status), IsByWrites: false) { KnowsHistory = false };
-
-    /// <returns>Null if no endpoint has the method.</returns>
-    private static async Task<SpaceResponse?> AskAsync(Session session, SpaceRequest request, CallOptions options)
+    private static async Task<SpaceCount> CountAsync(SpaceReader reader, SpaceRequest request, CommandConsole console)
     {
+        using PagingLines progress = new(console);
         try
         {
-            return await session.TryCallAsync(ClientMethod.Of(Routes.Space), request, options);
+            return await reader.CountAsync(request, progress);
         }
-        catch (CallException failure) when (failure.Code == StatusCode.Unimplemented)
+        catch (UnsupportedException refusal)
         {
-            return await AskOthersAsync(session, request, options);
+            throw new CommandException(ExitCode.BadFeature, "this member cannot tell the writes: it is etcd, an older Tenet or a gRPC proxy. Leave out --sort", refusal);
         }
-    }
-
-    /// <summary>In a mixed cluster, the answer must not depend on which endpoint had the turn.</summary>
-    private static async Task<SpaceResponse?> AskOthersAsync(Session session, SpaceRequest request, CallOptions options)
-    {
-        foreach (string endpoint in session.Addresses.Count > 1 ? session.Addresses : [])
+        catch (UndoException refusal)
         {
-            if (await AskOneAsync(session, endpoint, request, options) is (_, { } space))
-                return space;
+            throw refusal.ToCommandException();
         }
-
-        return null;
-    }
-
-    /// <returns>No count if it is down, or does not have the method.</returns>
-    private static async Task<(bool Answers, SpaceResponse? Space)> AskOneAsync(Session session, string endpoint, SpaceRequest request, CallOptions options)
-    {
-        ClientInvoker member = session.Calls.At(endpoint);
-        try
+        catch (RevisionCompactedException failure)
         {
-            await member.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation);
-            return (true, await member.UnaryAsync(ClientMethod.Of(Routes.Space), request, options, session.Cancellation));
-        }
-        catch (CallException failure) when (failure is UnavailableException or { Code: StatusCode.Unimplemented })
-        {
-            return (failure is not UnavailableException, null);
-        }
-    }
-
-    /// <returns>Null if the user may not see it.</returns>
-    private static async Task<StatusResponse?> StatusAsync(Session session)
-    {
-        try
-        {
-            return await session.TryCallAsync(MaintenanceMethods.Status, new(), session.Bounded);
-        }
-        catch (CallException failure) when (failure.Message == EtcdErrors.PermissionDenied.Message)
-        {
-            return null;
+            throw new CommandException(ExitCode.Error, $"the history was compacted {PagedSpace.AttemptsMax} times before all keys were read. Name a prefix with fewer keys", failure);
         }
     }
 }

@@ -1,16 +1,36 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Health;
+using Tenet.Client.Surveys;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Client;
 
-/// <summary>Manages the members of the cluster.</summary>
+/// <summary>Says whether the cluster is well, and manages its members.</summary>
 public sealed class Cluster
 {
-    private readonly ICallInvoker _invoker;
+    private readonly ClientInvoker _invoker;
     private readonly CallOptions _options;
 
-    internal Cluster(ICallInvoker invoker, CallOptions options) => (_invoker, _options) = (invoker, options);
+    internal Cluster(ClientInvoker invoker, CallOptions options) => (_invoker, _options) = (invoker, options);
+
+    /// <summary>
+    /// Says whether the cluster is well, and if not, what to do, as <c>tenetctl status</c> does. It asks every member at its client URL, needs no
+    /// quorum, and changes nothing. A member that does not answer within <see cref="TenetClientOptions.CallTimeout"/> is a finding, not an exception.
+    /// </summary>
+    /// <remarks>
+    /// Of etcd it checks leader, lag and alarms. A client with <see cref="TenetClientOptions.Connect"/>, such as that of an embedded member, asks only
+    /// its endpoints: if there are more members, the state is at best <see cref="HealthState.Unknown"/>. A view gets the state of the whole cluster.
+    /// </remarks>
+    /// <exception cref="AccessDeniedException">The password is wrong.</exception>
+    public async Task<ClusterStatus> StatusAsync(CancellationToken cancellation = default)
+    {
+        SurveyLink link = await SurveyLink.OfAsync(_invoker, _options, cancellation).ConfigureAwait(false);
+        HealthSurvey survey = await new MemberSearch(link, new MemberQuestions(link), hints: []).SurveyAsync().ConfigureAwait(false);
+        _invoker.ThrowIfDisposed();
+        return new ClusterStatus(ClusterVerdict.Of(survey), _invoker.Keys.Prefix);
+    }
 
     /// <summary>Gets the members.</summary>
     /// <param name="linearizable">

@@ -1,7 +1,14 @@
+using Tenet.Client.Backups;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Past;
+using Tenet.Client.Prefixes;
+using Tenet.Client.Space;
+using Tenet.Client.Surveys;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Space;
+using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Client;
 
@@ -19,6 +26,53 @@ public sealed class Maintenance
     /// <summary>Gets the status of a member.</summary>
     public Task<StatusResponse> StatusAsync(string endpoint, CancellationToken cancellation = default) =>
         _invoker.At(endpoint).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), _options, cancellation);
+
+    /// <summary>
+    /// Counts keys and bytes below a prefix, as <c>tenetctl usage</c> does. One member counts its own data, so this needs no quorum. It reads all
+    /// of these keys, and may take five minutes. From etcd, the client reads them page by page.
+    /// </summary>
+    /// <param name="prefix">The prefix; empty for all keys. In a view, it and the prefixes of the result are relative to the view.</param>
+    /// <param name="limit">The most entries of <see cref="SpaceUsage.Prefixes"/>, from 1 to 1,000.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="ArgumentException">The limit is out of range, or the prefix has more than 1,024 bytes.</exception>
+    public async Task<SpaceUsage> UsageAsync(string prefix = "", int limit = SpaceQuery.LimitDefault, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, SpaceQuery.LimitMax);
+        KeyPrefix view = new(_invoker.Keys.Prefix);
+        SpaceRequest request = new() { Prefix = view.Add(Bytes.Of(prefix)), Limit = limit };
+        if (SpaceQuery.ProblemOf(request) is { } problem)
+            throw new ArgumentException(problem, nameof(prefix));
+        try
+        {
+            SpaceReader reader = new(_invoker.Below(PrefixedMessages.None), _options, SpaceReader.Counting, cancellation);
+            return new SpaceUsage(await reader.CountAsync(request).ConfigureAwait(false), view);
+        }
+        catch (UndoException refusal)
+        {
+            throw new CallException(StatusCode.FailedPrecondition, refusal.Message);
+        }
+    }
+
+    /// <summary>
+    /// Says whether the continuous archive is well, as <c>tenetctl backup status</c> does. It looks for the member that writes the archive, and asks
+    /// every member whether it could continue it. That needs root, and takes a few times <see cref="TenetClientOptions.CallTimeout"/> at most.
+    /// </summary>
+    /// <remarks>
+    /// A client with <see cref="TenetClientOptions.Connect"/>, such as that of an embedded member, asks only its endpoints: if there are more members,
+    /// the state is at best <see cref="HealthState.Unknown"/>. A view gets the state of the whole archive.
+    /// </remarks>
+    /// <exception cref="UnsupportedException">The members that answer are etcd.</exception>
+    /// <exception cref="AccessDeniedException">The user is not root.</exception>
+    /// <exception cref="UnavailableException">No member answers.</exception>
+    public async Task<BackupStatus> BackupStatusAsync(CancellationToken cancellation = default)
+    {
+        SurveyLink link = await SurveyLink.OfAsync(_invoker, _options, cancellation).ConfigureAwait(false);
+        ArchiveSurvey survey = await TakeoverSurvey.RunAsync(link, Wording.Plain).ConfigureAwait(false);
+        _invoker.ThrowIfDisposed();
+        return survey.Refusal() is { } refusal ? throw refusal : new BackupStatus(survey, ArchiveVerdict.Of(survey));
+    }
 
     /// <summary>
     /// Defragments a member's database, which returns free space to the file system. The member does not serve requests until it is done;

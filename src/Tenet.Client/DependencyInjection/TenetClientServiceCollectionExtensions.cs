@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Tenet.Client;
+using Tenet.Client.Embedding;
 
 // In this namespace, so that the methods appear wherever IServiceCollection is used.
 namespace Microsoft.Extensions.DependencyInjection;
@@ -23,6 +24,7 @@ public static class TenetClientServiceCollectionExtensions
     public static OptionsBuilder<TenetClientOptions> AddTenetClient(this IServiceCollection services, Action<TenetClientOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(services);
+        DefaultClient.RemoveFrom(services);
         services.TryAddSingleton(static provider => Create(provider, provider.GetRequiredService<IOptions<TenetClientOptions>>().Value));
         return AddOptions(services, Options.Options.DefaultName, configure);
     }

@@ -12,11 +12,16 @@ internal static class PrintedBytes
 {
     private const int ShownMax = 256;
 
-    public static string Of(ReadOnlySpan<byte> bytes)
+    public static string Of(ReadOnlySpan<byte> bytes) => Of(bytes, ShownMax);
+
+    /// <summary>Escapes a sentence in the same way, and does not shorten it.</summary>
+    public static string Line(string sentence) => Of(Encoding.UTF8.GetBytes(sentence), int.MaxValue);
+
+    private static string Of(ReadOnlySpan<byte> bytes, int shownMax)
     {
-        StringBuilder text = new(Math.Min(bytes.Length, ShownMax));
+        StringBuilder text = new(Math.Min(bytes.Length, shownMax));
         ReadOnlySpan<byte> rest = bytes;
-        while (!rest.IsEmpty && bytes.Length - rest.Length < ShownMax)
+        while (!rest.IsEmpty && bytes.Length - rest.Length < shownMax)
         {
             bool isText = Rune.DecodeFromUtf8(rest, out Rune rune, out int length) == OperationStatus.Done && !IsCommand(rune);
             if (isText)

@@ -1,11 +1,12 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
 
 namespace Tenet.Client.Routing;
 
-/// <summary>The methods that are safe to execute twice, by the rules of etcd's own client (docs/spec/api.md, 11.1), and transactions that only read.</summary>
+/// <summary>The methods that are safe to execute twice, by the rules of etcd's own client (docs/spec/api.md, 11.1), and transactions and calls of Tenet's own that only read.</summary>
 internal static class RepeatableMethods
 {
     private static readonly HashSet<string> Paths =
@@ -31,12 +32,12 @@ internal static class RepeatableMethods
         HealthMethods.Check.Path,
     ];
 
-    public static bool Contains(string path, object? request) => Paths.Contains(path) || RequestKinds.IsReadingTxn(request);
+    public static bool Contains(string path, object? request) => Paths.Contains(path) || request is SpaceRequest or ListQuotasRequest || RequestKinds.IsReadingTxn(request);
 
     /// <summary>True if it matters to the caller whether the request was executed. A lease whose ID nobody has learned just expires.</summary>
     public static bool Writes(string path, object? request) => request switch
     {
-        null or RangeRequest or LeaderRequest => false,
+        null or RangeRequest or LeaderRequest or BackupStatusRequest => false,
         LeaseGrantRequest { ID: not 0 } or LeaseRevokeRequest or MoveLeaderRequest or AlarmRequest { Action: not AlarmRequest.Types.AlarmAction.Get } => true,
         _ => !Contains(path, request),
     };

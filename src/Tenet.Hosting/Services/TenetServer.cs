@@ -45,8 +45,7 @@ public sealed class TenetServer : IHostedLifecycleService, IAsyncDisposable, IDi
 
     /// <summary>Creates an in-process client of the member. Its calls wait until the member has started. The caller disposes it.</summary>
     /// <param name="configure">Changes the client's options.</param>
-    public TenetClient CreateClient(Action<TenetClientOptions>? configure = null) =>
-        InProcessClient.Create([TenetOptions.ClientUrl(TenetOptions.OwnAddress)], ConnectAsync, configure);
+    public TenetClient CreateClient(Action<TenetClientOptions>? configure = null) => CreateClient(configure, log: null);
 
     /// <summary>Begins to start the member, also after a stop or a failure. Does nothing while it runs. <see cref="Started"/> tells when it serves.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
@@ -101,6 +100,9 @@ public sealed class TenetServer : IHostedLifecycleService, IAsyncDisposable, IDi
     // If another service has used up the host's time, the member's stop goes on, and the disposal waits for it.
     async Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) =>
         await StopAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    internal TenetClient CreateClient(Action<TenetClientOptions>? configure, ILogger<TenetClient>? log) =>
+        InProcessClient.Create([TenetOptions.ClientUrl(TenetOptions.OwnAddress)], ConnectAsync, configure, log);
 
     /// <summary>The host is built. Later starts use its options, and the log lines so far go to its log.</summary>
     internal TenetServer Attach(Func<ILog, TenetOptions> options, ILoggerFactory loggers)

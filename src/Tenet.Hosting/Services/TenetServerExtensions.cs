@@ -5,6 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Tenet.Client;
 using Tenet.Client.Embedding;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting.Services;
@@ -22,6 +23,9 @@ public static class TenetServerExtensions
     /// Runs a member in the host, configured by the section <c>Tenet</c>. The member is the service <see cref="TenetServer"/>, logs to the
     /// host's log, and has the health checks <c>tenet-live</c> and <c>tenet-ready</c> with the tags <c>live</c> and <c>ready</c>.
     /// </summary>
+    /// <remarks>
+    /// The host also gets an in-process <see cref="TenetClient"/> of the member, unless it registers one without a key itself, before or after this call.
+    /// </remarks>
     /// <param name="builder">The host's builder.</param>
     /// <param name="configure">Changes the configured options.</param>
     public static IHostApplicationBuilder AddTenetServer(this IHostApplicationBuilder builder, Action<TenetServerOptions>? configure = null)
@@ -109,7 +113,7 @@ public static class TenetServerExtensions
         if (key.Length > 0)
             options.Configure(named => named.Name = key);
         else
-            services.AddSingleton(static provider => provider.GetRequiredKeyedService<TenetServer>(Options.DefaultName));
+            RegisterWithoutKey(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<TenetServerOptions>, ServerOptionsReader>());
         services.AddKeyedSingleton(key, (provider, _) => Create(provider, key));
 
@@ -119,6 +123,14 @@ public static class TenetServerExtensions
         services.AddHealthChecks()
             .Add(Check($"tenet-live{suffix}", key, ready: false))
             .Add(Check($"tenet-ready{suffix}", key, ready: true));
+    }
+
+    private static void RegisterWithoutKey(IServiceCollection services)
+    {
+        services.AddSingleton(static provider => provider.GetRequiredKeyedService<TenetServer>(Options.DefaultName));
+
+        // The client is made after the member, so the container disposes it first.
+        services.TryAdd(new DefaultClient(static provider => provider.GetRequiredService<TenetServer>().CreateClient(configure: null, provider.GetService<ILogger<TenetClient>>())));
     }
 
     private static TenetServer Create(IServiceProvider provider, string key)

@@ -45,6 +45,31 @@ public sealed class PlainMemberTests
     }
 
     [Fact]
+    public async Task A_program_keeps_its_login_from_that_member_too_also_if_its_endpoint_has_no_scheme()
+    {
+        using TemporaryDirectory directory = new();
+        using TestAuthority root = new(directory.Path);
+        await using FakeCluster cluster = await StartAsync(root);
+        await using TenetClient client = new(new TenetClientOptions
+        {
+            Endpoints = [new Uri(cluster[1].Url).Authority],
+            TrustedCaFile = root.File,
+            User = "root",
+            Password = "secret",
+            DialTimeout = Eventually.Limit,
+            CallTimeout = Eventually.Limit,
+        });
+
+        ClusterFinding unasked = Assert.Single((await client.Cluster.StatusAsync()).Findings, static finding => finding.Code == "cannot-tell");
+        Assert.Equal(["m2"], unasked.Members);
+        Assert.Contains("has no TLS", unasked.Text, StringComparison.Ordinal);
+        BackupStatus backup = await client.Maintenance.BackupStatusAsync();
+        Assert.Equal(HealthState.Unknown, backup.State);
+        Assert.Contains($"m2 at {cluster[2].Url} (not asked, because it has no TLS)", backup.Summary, StringComparison.Ordinal);
+        Assert.Equal((true, false, false), (cluster[1].HasSeenLogin, cluster[2].HasSeenLogin, cluster[2].Asked.IsCompleted));
+    }
+
+    [Fact]
     public async Task A_member_with_both_kinds_of_URL_is_asked_with_TLS_and_no_URL_shows_its_secret()
     {
         using TemporaryDirectory directory = new();

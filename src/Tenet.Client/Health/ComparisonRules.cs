@@ -1,7 +1,7 @@
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 
-namespace Tenet.WebConsole.Health;
+namespace Tenet.Client.Health;
 
 /// <summary>What shows only when members are compared.</summary>
 internal static class ComparisonRules

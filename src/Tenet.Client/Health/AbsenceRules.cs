@@ -3,7 +3,7 @@ using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 using static Tenet.Protocol.Findings.Phrases;
 
-namespace Tenet.WebConsole.Health;
+namespace Tenet.Client.Health;
 
 /// <summary>Members that do not answer, or cannot be asked.</summary>
 internal static class AbsenceRules
@@ -121,6 +121,7 @@ internal static class AbsenceRules
         gap.Kind switch
         {
             Gaps.Denied => "Ask again as root.",
+            Gaps.OutOfReach => "Ask in each member's process, or with a client whose endpoints are client URLs of the members.",
             Gaps.Expired => "Get a new one from your CA. In a cluster from `tenet init`, root runs `tenetctl user issue USER` on a member's machine.",
             Gaps.Login => "If you have named no user, sign in or give tenetctl `--user`. A password works only at members that have a quorum; a client certificate works without.",
             _ => "If a certificate is the cause, check that none has expired, and that both sides trust the other's. "

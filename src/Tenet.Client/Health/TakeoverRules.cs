@@ -1,7 +1,7 @@
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 
-namespace Tenet.WebConsole.Health;
+namespace Tenet.Client.Health;
 
 /// <summary>Whether a member writes the archive, and whether each other one could take that over.</summary>
 internal static class TakeoverRules

@@ -2,7 +2,7 @@ using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 
-namespace Tenet.WebConsole.Health;
+namespace Tenet.Client.Health;
 
 /// <summary>The kinds of <see cref="SurveyGap"/>.</summary>
 internal static class Gaps
@@ -24,6 +24,9 @@ internal static class Gaps
 
     /// <summary>It is no member of this cluster.</summary>
     public const string Foreign = "foreign";
+
+    /// <summary>The observer is connected inside a process, and cannot call this member.</summary>
+    public const string OutOfReach = "out-of-reach";
 
     /// <summary>What went wrong says nothing about the member.</summary>
     public const string Unclear = "unclear";

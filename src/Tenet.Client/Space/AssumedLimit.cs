@@ -2,7 +2,7 @@ using Tenet.Protocol.Findings;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 
-namespace Tenet.Ctl.Space;
+namespace Tenet.Client.Space;
 
 /// <summary>etcd and older versions of Tenet make no decision about their space. This derives one for their quota from the sizes.</summary>
 internal static class AssumedLimit

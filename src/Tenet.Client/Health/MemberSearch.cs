@@ -1,18 +1,17 @@
-using Tenet.Ctl.Members;
+using Tenet.Client.Surveys;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
-using Tenet.WebConsole.Health;
 
-namespace Tenet.Ctl.Overview;
+namespace Tenet.Client.Health;
 
 /// <summary>Finds every member: at the given endpoints, and at the client URLs in the newest member list. All are asked at the same time.</summary>
+/// <param name="link">The first of its endpoints that answers decides which cluster is meant.</param>
 /// <param name="questions">Asks one endpoint.</param>
-/// <param name="endpoints">The first that answers decides which cluster is meant.</param>
 /// <param name="hints">Further places to start from, which may be out of date.</param>
-internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<string> endpoints, IReadOnlyList<string> hints)
+internal sealed class MemberSearch(SurveyLink link, MemberQuestions questions, IReadOnlyList<string> hints)
 {
-    private readonly string[] _given = [.. endpoints.Select(Spelled).Distinct()];
+    private readonly string[] _given = [.. link.Endpoints.Select(Spelled).Distinct()];
     private readonly MemberSurvey<Sighting> _sightings = new(questions.AskAsync);
     private readonly Dictionary<SurveyedMember, string> _endpoints = new(ReferenceEqualityComparer.Instance);
 
@@ -22,36 +21,45 @@ internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<stri
 
     private IReadOnlyList<Member>? Members => OfCluster.Where(static one => one.Members is [_, ..]).MaxBy(static one => one.Facts.Status?.RaftAppliedIndex ?? 0)?.Members;
 
+    /// <exception cref="AccessDeniedException">The password is wrong.</exception>
     public async Task<HealthSurvey> SurveyAsync()
     {
-        await questions.LogInAsync(_given.Union(hints));
-        HealthSurvey survey = await SearchAsync(_given.Union(hints));
+        string[] first = [.. _given.Union(hints)];
+        bool hasToken = questions.TakeKnownToken();
+        if (!hasToken)
+            await questions.LogInAsync(first).ConfigureAwait(false);
+        HealthSurvey survey = await SearchAsync(first).ConfigureAwait(false);
+
+        // The token of a client that has run for a while may have expired.
+        if (hasToken && questions.IsTokenRefused && await questions.LogInAsync(first).ConfigureAwait(false))
+            survey = await SearchAsync([.. _sightings.Urls]).ConfigureAwait(false);
 
         // A busy cluster moves on while connections are opened. Now they are open, so the answers are of one moment.
         if (survey.Members.Any(member => survey.LagOf(member) > CommonFindings.LagMax))
-            survey = await SearchAsync(Seen.Where(static one => one.Header is not null).Select(static one => one.Url));
+            survey = await SearchAsync(Seen.Where(static one => one.Header is not null).Select(static one => one.Url)).ConfigureAwait(false);
         if (survey.Writer() is { } writer)
-            await CheckTakeoversAsync([.. survey.Members.Where(static member => member.Archive is not null)], writer);
+            await CheckTakeoversAsync([.. survey.Members.Where(static member => member.Archive is not null)], writer).ConfigureAwait(false);
         return survey;
     }
 
     /// <returns>Null if the member has no address.</returns>
     public string? EndpointOf(SurveyedMember member) => _endpoints.GetValueOrDefault(member);
 
-    private static string Spelled(string endpoint) => Phrases.WithoutUrlSecrets(MemberCall.WithScheme(endpoint));
+    private static string Spelled(string endpoint) => Phrases.WithoutUrlSecrets(endpoint);
 
     private static SurveyedMember Absent(string kind, string text) => new() { Gap = new SurveyGap { Kind = kind, Text = text } };
 
     private async Task<HealthSurvey> SearchAsync(IEnumerable<string> first)
     {
         _sightings.Ask(first);
-        await _sightings.CollectAsync(Wanted);
+        await _sightings.CollectAsync(Wanted).ConfigureAwait(false);
         return Survey();
     }
 
     /// <summary>An answer without a report may be a proxy's, so that member is asked at its own address too.</summary>
-    private IEnumerable<string> Wanted() =>
-        _given.Concat(Members?.Where(member => Found(member)?.Facts.Report is null).SelectMany(static member => member.ClientURLs.Select(Spelled)) ?? hints);
+    private IEnumerable<string> Wanted() => link.IsConfined
+        ? _given
+        : _given.Concat(Members?.Where(member => Found(member)?.Facts.Report is null).SelectMany(static member => member.ClientURLs.Select(Spelled)) ?? hints);
 
     private Sighting? Found(Member member) => OfCluster.Where(one => one.Header!.MemberId == member.ID).MaxBy(static one => one.Facts.Report is not null);
 
@@ -77,8 +85,9 @@ internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<stri
             return Entered(found, member);
         return Seen.IntersectBy(member.ClientURLs.Select(Spelled), static one => one.Url).MinBy(static one => one.Facts.IsSilent()) switch
         {
-            null => new(Absent(Gaps.Silent, "it has no client URL")) { Listed = member },
             { Header: null } failed => Entered(failed, member),
+            _ when link.IsConfined && member.Name.Length > 0 => new(Absent(Gaps.OutOfReach, SurveyLink.OutOfReach)) { Listed = member },
+            null => new(Absent(Gaps.Silent, "it has no client URL")) { Listed = member },
             var other => new(Absent(Gaps.Unclear, $"another member answers at {other.Url}")) { Listed = member },
         };
     }

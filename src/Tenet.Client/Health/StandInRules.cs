@@ -1,7 +1,7 @@
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 
-namespace Tenet.WebConsole.Health;
+namespace Tenet.Client.Health;
 
 /// <summary>Speaks for a member that gave no report: etcd, an older Tenet, or one that does not know the caller.</summary>
 internal static class StandInRules

@@ -3,10 +3,10 @@ using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 using static Tenet.Protocol.Findings.Phrases;
 
-namespace Tenet.WebConsole.Health;
+namespace Tenet.Client.Health;
 
 /// <summary>
-/// Judges a whole cluster, for <c>tenetctl status</c> and the console alike. It takes each member's findings, adds what only an observer can know, and
+/// Judges a whole cluster, for programs, <c>tenetctl status</c> and the console alike. It takes each member's findings, adds what only an observer can know, and
 /// lists each problem once.
 /// </summary>
 internal static class ClusterVerdict

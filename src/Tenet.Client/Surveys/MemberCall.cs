@@ -1,39 +1,33 @@
 using Tenet.Client.Calls;
-using Tenet.CommandLine;
-using Tenet.Ctl.Connection;
 using Tenet.Protocol.Errors;
 
-namespace Tenet.Ctl.Members;
+namespace Tenet.Client.Surveys;
 
 /// <summary>One call of a <see cref="MemberSurvey{TAnswer}"/>. No member and no address can make it throw; only the user's interruption does.</summary>
 internal static class MemberCall
 {
-    /// <summary>Spells an endpoint as the member list does, so that it is not asked twice.</summary>
-    public static string WithScheme(string endpoint) =>
-        endpoint.Contains("://", StringComparison.Ordinal) || endpoint.StartsWith("unix", StringComparison.Ordinal) ? endpoint : "http://" + endpoint;
-
-    public static async Task<MemberReply<T>> TryAsync<T>(Session session, Func<Task<T>> call)
+    public static async Task<MemberReply<T>> TryAsync<T>(Func<Task<T>> call, CancellationToken interruption)
         where T : class
     {
         try
         {
-            return new(await call(), null);
+            return new(await call().ConfigureAwait(false), null);
         }
         catch (PlainLoginException plain)
         {
-            return new(null, new(plain.Code, CallErrors.Text(plain))) { UrlFault = UrlFault.NoTls };
+            return new(null, plain) { UrlFault = UrlFault.NoTls };
         }
         catch (CallException failure)
         {
             return new(null, failure);
         }
-        catch (Exception malformed) when (malformed is FormatException or CommandException)
+        catch (FormatException malformed)
         {
             return new(null, new(StatusCode.InvalidArgument, malformed.Message)) { UrlFault = UrlFault.Malformed };
         }
-        catch (OperationCanceledException) when (!session.Cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (!interruption.IsCancellationRequested)
         {
-            return new(null, new(StatusCode.DeadlineExceeded, CallErrors.DeadlineExceeded));
+            return new(null, new(StatusCode.DeadlineExceeded, EtcdErrors.ContextDeadlineExceeded.Message));
         }
     }
 }
