@@ -22,7 +22,8 @@ public sealed class StatusTests : IDisposable
         Assert.Equal(6, (await RunAsync(url, "status", "--bundle", _directory["no/such/folder"])).ExitCode);
 
         await member.StopAsync();
-        Assert.Matches(@"(?s)^UNKNOWN .*Connection\s+refused", await ScreenAsync(url, 2).WaitAsync(Eventually.Limit));
+        string warning = $"warning: cannot connect to {url}: connection refused. Check that the member runs, and that --endpoints or --context names its client URL\n";
+        Assert.Matches(@"(?s)^UNKNOWN .*Connection\s+refused", await ScreenAsync(url, 2, warning).WaitAsync(Eventually.Limit));
     }
 
     [Fact]
@@ -51,10 +52,10 @@ public sealed class StatusTests : IDisposable
     private static Task<(int ExitCode, string Out, string Error)> RunAsync(string endpoints, params string[] words) =>
         Tool.RunAsync(["--endpoints", endpoints, "--command-timeout=1m", "--dial-timeout=1m", .. words]);
 
-    private static async Task<string> ScreenAsync(string endpoints, int exitCode)
+    private static async Task<string> ScreenAsync(string endpoints, int exitCode, string warning = "")
     {
         (int code, string screen, string error) = await RunAsync(endpoints, "status");
-        Assert.True((code, error) == (exitCode, ""), screen + error);
+        Assert.True((code, error) == (exitCode, warning), screen + error);
         Assert.All(screen.Split('\n'), static line => Assert.Matches("^[ -~]{0,79}$", line));
         return screen;
     }

@@ -1,6 +1,5 @@
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Messages;
-using Tenet.Server.Peers;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Features.Journal;
