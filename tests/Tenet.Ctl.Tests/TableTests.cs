@@ -8,11 +8,11 @@ namespace Tenet.Ctl.Tests;
 
 public sealed class TableTests
 {
-    /// <summary>These keep etcdctl's formats, or print a file or an address. All others are walked, also a new one.</summary>
+    /// <summary>These keep etcdctl's formats, print a file or an address, or need the contexts of ContextTests. All others are walked, also a new one.</summary>
     private static readonly string[] WithoutTables =
     [
         "alarm", "auth", "check", "compaction", "completion", "defrag", "del", "downgrade", "elect", "endpoint", "get", "help", "lease", "lock", "make-mirror", "member",
-        "move-leader", "options", "put", "role", "snapshot", "txn", "user", "version", "watch", "console", "export",
+        "move-leader", "options", "put", "role", "snapshot", "txn", "user", "version", "watch", "console", "export", "context",
     ];
 
     /// <summary>The arguments of a command, and what it must print. A member without CA and archive can only say that it has none.</summary>

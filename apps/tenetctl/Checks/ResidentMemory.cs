@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
-using Tenet.Ctl.Connection;
 using Tenet.Foundation.Net;
 
 namespace Tenet.Ctl.Checks;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Text.Json;
 using Tenet.Client.Calls;
-using Tenet.Ctl.Connection;
 using Tenet.Foundation.Net;
 
 namespace Tenet.Ctl.Migration;

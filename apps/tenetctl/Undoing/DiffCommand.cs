@@ -1,4 +1,3 @@
-using Tenet.Client.Past.Reading;
 using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;

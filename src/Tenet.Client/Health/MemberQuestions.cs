@@ -151,13 +151,12 @@ internal sealed class MemberQuestions(SurveyLink link)
         return reply;
     }
 
-    /// <summary>A member hangs up on such a client, and the failure often has no reason.</summary>
-    private bool HasOwnCertificateExpired() =>
-        (link.Invoker.Channels.TlsFiles?.Options ?? link.Invoker.Channels.Tls)?.ClientCertificateContext?.TargetCertificate.NotAfter < link.Invoker.Time.GetUtcNow();
+    private static bool HasTimedOut(CallException failure) =>
+        failure.Message.Contains(EtcdErrors.ContextDeadlineExceeded.Message, StringComparison.Ordinal) || failure.GetBaseException() is TimeoutException;
 
     private SurveyGap GapOf(CallException failure)
     {
-        string cause = failure.Message.Split("desc = \"transport: ") is [_, var quoted] ? quoted.TrimEnd('"') : failure.Message;
+        string cause = failure.Fault?.Cause ?? failure.Message;
         (string kind, string text) = failure.Code switch
         {
             _ when failure.Message == EtcdErrors.UserNameIsEmpty.Message => (Gaps.Login, _withoutLogin),
@@ -165,14 +164,13 @@ internal sealed class MemberQuestions(SurveyLink link)
             StatusCode.Unimplemented => (Gaps.Missing, "it runs etcd or an older Tenet"),
             StatusCode.PermissionDenied => (Gaps.Denied, "only root may see this"),
             _ when failure is PlainLoginException plain => (Gaps.Unclear, PlainLoginException.Text(plain.Url, "--endpoints")),
-            _ when failure.Code == StatusCode.DeadlineExceeded || Says(EtcdErrors.ContextDeadlineExceeded.Message) || failure.GetBaseException() is TimeoutException =>
-                (Gaps.Silent, "no answer came in time"),
-            StatusCode.Unavailable when !Says("dial ") && HasOwnCertificateExpired() => (Gaps.Expired, $"your client certificate {link.Invoker.Channels.TlsFiles?.CertificateFile}".TrimEnd() + " has expired"),
-            StatusCode.Unavailable when !Says("certificate") && !Says("handshake") => (Gaps.Silent, Says("dial ") ? cause.Split(": ")[^1] : cause),
+            _ when failure.Code == StatusCode.DeadlineExceeded || HasTimedOut(failure) => (Gaps.Silent, "no answer came in time"),
+            StatusCode.Unavailable when failure.Fault?.Kind == FaultKind.ExpiredClient => (Gaps.Expired, cause),
+
+            // A proxy in front of a member that is down closes a connection as a port with TLS does.
+            StatusCode.Unavailable when failure.Fault?.Kind is null or FaultKind.NoServer or FaultKind.WantsTls => (Gaps.Silent, cause),
             _ => (Gaps.Unclear, cause),
         };
         return new SurveyGap { Kind = kind, Text = text };
-
-        bool Says(string words) => cause.Contains(words, StringComparison.OrdinalIgnoreCase);
     }
 }

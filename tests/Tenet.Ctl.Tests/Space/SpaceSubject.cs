@@ -5,7 +5,6 @@ using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
-using Tenet.Ctl.Keys;
 using Tenet.Hosting;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server;

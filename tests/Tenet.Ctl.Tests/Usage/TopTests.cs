@@ -111,7 +111,7 @@ public class TopTests
             ["top", "--endpoints", member.Url, "--interval=100ms", "--command-timeout=2s"], new(Stream.Null, terminal, terminal) { OutputIsTerminal = true }, stop.Token);
         await terminal.ShowsAsync("25.0%");
         await member.DisposeAsync();
-        await terminal.ShowsAsync("context deadline exceeded");
+        await terminal.ShowsAsync("connection refused");
         await member.ListenAsync();
         await terminal.ShowsAsync("25.0%");
         await stop.CancelAsync();
