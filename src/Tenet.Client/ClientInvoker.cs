@@ -83,25 +83,21 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
 
     internal bool IsDisposed => _disposed || _parent is { _disposed: true };
 
-    /// <summary>True if the user has named only endpoints with TLS. No password or token then goes to a URL without it.</summary>
+    /// <summary>True if the user has named only endpoints with TLS. No password or token then goes to a listed URL without it.</summary>
     internal bool KeepsLoginsSecret => _parent?.KeepsLoginsSecret ?? (_channels.KeepsLoginsSecret || (_named.Count > 0 ? _named.All(UsesTls) : _channels.Tls is not null));
 
     /// <summary>
     /// Returns an invoker for a single endpoint with the same user: one of this invoker's endpoints, or another member's client URL. It is
     /// closed together with this invoker; disposing it does nothing.
     /// </summary>
-    /// <remarks>If all of this invoker's endpoints have TLS and this one has none, calls with a password or token fail without being sent.</remarks>
     /// <exception cref="FormatException">The endpoint is malformed.</exception>
-    public ClientInvoker At(string endpoint) => _parent?.At(endpoint).Below(Keys) ?? _single.GetOrAdd((endpoint, KeepsLoginsSecret), static (key, parent) =>
-    {
-        // An ordered pool must not take a member's answer about itself for a sign that it has a quorum. And the pool's channels refuse no login.
-        bool mayShare = !parent.Pool.IsOrdered && (!key.KeepsLoginsSecret || parent.UsesTls(key.Endpoint));
-        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => mayShare && known.Channel.Endpoint == key.Endpoint)
-            ?? new RoutedEndpoint(new Channel(key.Endpoint, parent._channels with { KeepsLoginsSecret = key.KeepsLoginsSecret }), parent._log);
-        return new ClientInvoker(parent, new EndpointPool([place], parent._probes, parent._channels, parent._log), parent.Keys);
-    }, this);
+    public ClientInvoker At(string endpoint) => Single(endpoint, keepsLoginsSecret: false);
 
-    /// <summary>True if <see cref="At"/> this URL refuses a call with these options. A caller can then choose another URL of the member.</summary>
+    /// <summary>The same for a URL that a member has named, and not the user. If it lacks the TLS of all endpoints, calls with a password or token fail unsent.</summary>
+    /// <exception cref="FormatException">The URL is malformed.</exception>
+    internal ClientInvoker AtListed(string url) => Single(url, KeepsLoginsSecret && !UsesTls(url));
+
+    /// <summary>True if <see cref="AtListed"/> this URL refuses a call with these options. A caller can then choose another URL of the member.</summary>
     internal bool ExposesLogin(string url, CallOptions? options = null) =>
         (Credentials.HasLogin || Channel.HasToken(options ?? CallOptions.None)) && KeepsLoginsSecret && !UsesTls(url);
 
@@ -192,6 +188,19 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         where TRequest : class
         where TResponse : class
         => new(this, method, options, cancellation);
+
+    private ClientInvoker Single(string endpoint, bool keepsLoginsSecret) =>
+        _parent?.Single(endpoint, keepsLoginsSecret).Below(Keys)
+        ?? _single.GetOrAdd((endpoint, keepsLoginsSecret), static (key, parent) => parent.NewSingle(key.Endpoint, key.KeepsLoginsSecret), this);
+
+    private ClientInvoker NewSingle(string endpoint, bool keepsLoginsSecret)
+    {
+        // An ordered pool must not take a member's answer about itself for a sign that it has a quorum. And the pool's channels refuse no login.
+        bool mayShare = !Pool.IsOrdered && !keepsLoginsSecret;
+        RoutedEndpoint place = Pool.All.FirstOrDefault(known => mayShare && known.Channel.Endpoint == endpoint)
+            ?? new RoutedEndpoint(new Channel(endpoint, _channels with { KeepsLoginsSecret = keepsLoginsSecret }), _log);
+        return new ClientInvoker(this, new EndpointPool([place], _probes, _channels, _log), Keys);
+    }
 
     private bool UsesTls(string endpoint) => EndpointAddress.UsesTls(endpoint, _channels.Tls is not null);
 

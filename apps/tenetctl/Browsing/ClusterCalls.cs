@@ -41,12 +41,12 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
             throw new CallException(StatusCode.FailedPrecondition, CallErrors.NoTls(member.ClientURLs[0]));
         foreach (string url in urls.SkipLast(1))
         {
-            ClusterCalls candidate = new(calls.At(url), options);
+            ClusterCalls candidate = new(calls.AtListed(url), options);
             if (await candidate.FindObstacleAsync(cancellation) is null)
                 return candidate;
         }
 
-        return new ClusterCalls(calls.At(urls[^1]), options);
+        return new ClusterCalls(calls.AtListed(urls[^1]), options);
     }
 
     /// <exception cref="CallException">The call has failed.</exception>

@@ -102,7 +102,7 @@ internal sealed class Session : IAsyncDisposable
         return new(flags, invocation, Options(flags, isForOneMember ? endpoints : [.. endpoints, .. flags.OtherEndpoints], tls, user)) { Endpoints = endpoints };
     }
 
-    /// <summary>Gets the same session for a single endpoint. As with <see cref="ClientInvoker.At"/>, a login does not lose its TLS there.</summary>
+    /// <summary>Gets the same session for a single endpoint. As with <see cref="ClientInvoker.AtListed"/>, a login does not lose its TLS there.</summary>
     public Session At(string endpoint, Invocation invocation) => new(_flags, invocation, WithEndpoints([endpoint])) { Endpoints = [endpoint] };
 
     /// <summary>

@@ -21,7 +21,7 @@ internal static class StandbyHealth
         MemberReport report;
         try
         {
-            report = await client.Invoker.At(refused.Endpoint).UnaryAsync(ClientMethod.Of(Routes.Report), new ReportRequest(), session.Bounded, session.Cancellation);
+            report = await client.Invoker.AtListed(refused.Endpoint).UnaryAsync(ClientMethod.Of(Routes.Report), new ReportRequest(), session.Bounded, session.Cancellation);
         }
         catch (CallException)
         {

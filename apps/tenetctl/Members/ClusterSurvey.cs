@@ -93,7 +93,7 @@ internal sealed class ClusterSurvey
         bool endangersLogin = client.Invoker.ExposesLogin(url);
         ClientInvoker calls = (owner is { IsLearner: true } || endangersLogin ? anonymous : client).Invoker;
         MemberReply<StatusResponse> reply = await MemberCall.TryAsync(
-            () => calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded), session.Cancellation);
+            () => calls.AtListed(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), session.Bounded), session.Cancellation);
         bool wantsLogin = reply.Failure?.Message == EtcdErrors.UserNameIsEmpty.Message;
 
         // Commands go on with their login at the URL that has answered. So this call has only shown that the member runs.

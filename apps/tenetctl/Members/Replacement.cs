@@ -94,7 +94,8 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
 
         // By default a cluster accepts only one learner. The old member must not be removed if the new one cannot be added.
         if (!AddsVoter && joining is null && survey.AnswerOf(leaving!) is null && survey.Members.FirstOrDefault(static member => member.IsLearner) is { } learner)
-            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(learner)} is a learner, and the new member has to be one first. Promote or remove the other one before. {BesideStandby}");
+            throw new CommandException(
+                ExitCode.Error, $"{ClusterSurvey.NameOf(learner)} is a learner, and the new member has to be one first. Promote or remove the other one before. {BesideStandby}");
 
         // The member list cannot tell an interrupted replacement from a mistake in the arguments, and a removal cannot be undone.
         if (joining is { IsLearner: false })
@@ -241,7 +242,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
 
     /// <summary>A follower cannot pass on the promotion of a user that is named by a certificate.</summary>
     private ClientInvoker AtLeader(ClusterSurvey survey) =>
-        survey.Members.FirstOrDefault(member => member.ID == survey.Leader) is { } leader && survey.AnswerOf(leader) is { } answer ? _client.Invoker.At(answer.Url) : _client.Invoker;
+        survey.Members.FirstOrDefault(member => member.ID == survey.Leader) is { } leader && survey.AnswerOf(leader) is { } answer ? _client.Invoker.AtListed(answer.Url) : _client.Invoker;
 
     private static bool HasCaughtUp(ClusterSurvey survey, Member joining, ProgressLine progress)
     {
@@ -281,7 +282,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     {
         try
         {
-            await _client.Invoker.At(leader.Url).UnaryAsync(MaintenanceMethods.MoveLeader, new MoveLeaderRequest { TargetID = successor }, session.Bounded);
+            await _client.Invoker.AtListed(leader.Url).UnaryAsync(MaintenanceMethods.MoveLeader, new MoveLeaderRequest { TargetID = successor }, session.Bounded);
         }
         catch (CallException)
         {

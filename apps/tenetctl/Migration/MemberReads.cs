@@ -14,14 +14,14 @@ internal sealed class MemberReads(ClientInvoker calls, CallOptions quick, CallOp
 
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
-    public Task<StatusResponse> StatusAsync(MemberFacts member) => calls.At(member.Url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), quick, cancellation);
+    public Task<StatusResponse> StatusAsync(MemberFacts member) => calls.AtListed(member.Url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), quick, cancellation);
 
     /// <summary>The revision of a voter, once it has applied all that was committed before the call.</summary>
     public async Task<long> RevisionAsync(MemberFacts member) => (await RangeAsync(member, new RangeRequest { Key = Zero, CountOnly = true }, quick)).Header.Revision;
 
     public async Task<HashKVResponse> HashAsync(MemberFacts member, long revision)
     {
-        HashKVResponse hash = await calls.At(member.Url).UnaryAsync(MaintenanceMethods.HashKV, new HashKVRequest { Revision = revision }, slow, cancellation);
+        HashKVResponse hash = await calls.AtListed(member.Url).UnaryAsync(MaintenanceMethods.HashKV, new HashKVRequest { Revision = revision }, slow, cancellation);
         RequireFrom(member, hash.Header);
         return hash;
     }
@@ -48,7 +48,7 @@ internal sealed class MemberReads(ClientInvoker calls, CallOptions quick, CallOp
         DowngradeRequest request = new() { Action = DowngradeRequest.Types.DowngradeAction.Validate, Version = "3.4" };
         try
         {
-            await calls.At(member.Url).UnaryAsync(MaintenanceMethods.Downgrade, request, quick, cancellation);
+            await calls.AtListed(member.Url).UnaryAsync(MaintenanceMethods.Downgrade, request, quick, cancellation);
             return false;
         }
         catch (CallException refusal) when (refusal.Code is StatusCode.FailedPrecondition or StatusCode.InvalidArgument)
@@ -59,7 +59,7 @@ internal sealed class MemberReads(ClientInvoker calls, CallOptions quick, CallOp
 
     private async Task<RangeResponse> RangeAsync(MemberFacts member, RangeRequest request, CallOptions options)
     {
-        RangeResponse range = await calls.At(member.Url).UnaryAsync(KvMethods.Range, request, options, cancellation);
+        RangeResponse range = await calls.AtListed(member.Url).UnaryAsync(KvMethods.Range, request, options, cancellation);
         RequireFrom(member, range.Header);
         return range;
     }

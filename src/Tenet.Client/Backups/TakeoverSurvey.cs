@@ -103,7 +103,8 @@ internal sealed class TakeoverSurvey(SurveyLink link, ClientInvoker atWriter, Ar
     private async Task<ArchiveAnswer> AskAsync(Member member, string url, BackupCheck? check, CancellationToken cancellation)
     {
         MemberReply<BackupStatusResponse> reply = await MemberCall.TryAsync(
-            () => atWriter.At(link.Named(url)).UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, link.Bounded, cancellation), link.Cancellation).ConfigureAwait(false);
+            () => atWriter.AtListed(link.Named(url)).UnaryAsync(ClientMethod.Of(Routes.BackupStatus), new BackupStatusRequest { Check = check }, link.Bounded, cancellation),
+            link.Cancellation).ConfigureAwait(false);
         if (reply.Answer is not { } status)
             return ArchiveAnswer.Of(url, reply, search.Words);
         bool isMember = status.Header?.MemberId == member.ID && status.Header.ClusterId == search.List!.Header?.ClusterId;

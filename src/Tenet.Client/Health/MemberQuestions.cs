@@ -145,7 +145,8 @@ internal sealed class MemberQuestions(SurveyLink link)
     {
         CallOptions options = new() { Timeout = link.Limit + more };
         MemberReply<TResponse> reply = await MemberCall.TryAsync(
-            () => link.Invoker.At(link.Named(url)).Pool.All[0].Channel.UnaryAsync(method, request, options, withToken ? _token : null, link.Cancellation), link.Cancellation).ConfigureAwait(false);
+            () => link.Invoker.AtListed(link.Named(url)).Pool.All[0].Channel.UnaryAsync(method, request, options, withToken ? _token : null, link.Cancellation),
+            link.Cancellation).ConfigureAwait(false);
         if (reply.Failure is { } failure && Credentials.IsRefusal(failure.Message))
             _isTokenRefused = true;
         return reply;

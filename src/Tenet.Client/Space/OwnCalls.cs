@@ -40,7 +40,7 @@ internal sealed class OwnCalls(ClientInvoker invoker, CallOptions bounded)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        ClientInvoker member = invoker.At(endpoint);
+        ClientInvoker member = invoker.AtListed(endpoint);
         try
         {
             await member.UnaryAsync(ClusterMethods.MemberList, new(), bounded, cancellation).ConfigureAwait(false);

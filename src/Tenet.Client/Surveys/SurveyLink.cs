@@ -20,7 +20,7 @@ internal sealed class SurveyLink
     {
         (Invoker, Cancellation, _named) = (invoker, cancellation, invoker.Pool.Endpoints);
         Limit = TimeSpan.FromTicks(Math.Clamp(limit.Ticks, 0, s_limitMax.Ticks));
-        Open = url => invoker.At(Named(url));
+        Open = url => invoker.AtListed(Named(url));
     }
 
     public ClientInvoker Invoker { get; }

@@ -89,7 +89,7 @@ public sealed class PlainMemberTests
     }
 
     [Fact]
-    public async Task The_library_sends_no_password_or_token_there_by_any_way()
+    public async Task The_library_sends_a_password_or_token_there_only_if_the_program_names_the_URL()
     {
         using TemporaryDirectory directory = new();
         using TestAuthority root = new(directory.Path);
@@ -100,18 +100,17 @@ public sealed class PlainMemberTests
         CallOptions withToken = new() { Metadata = [new("token", "token")] };
         Func<Task>[] calls =
         [
-            () => user.Maintenance.StatusAsync(plain),
-            () => user.WithPrefix("app/").Maintenance.DefragmentAsync(plain),
-            () => nobody.Invoker.At(plain).UnaryAsync(MaintenanceMethods.Status, new(), withToken),
-            () => nobody.Invoker.At(plain).UnaryAsync(AuthMethods.Authenticate, new() { Name = "root", Password = "secret" }, CallOptions.None),
+            () => user.Invoker.AtListed(plain).UnaryAsync(MaintenanceMethods.Status, new(), CallOptions.None),
+            () => user.WithPrefix("app/").Invoker.AtListed(plain).UnaryAsync(MaintenanceMethods.Defragment, new(), CallOptions.None),
+            () => nobody.Invoker.AtListed(plain).UnaryAsync(MaintenanceMethods.Status, new(), withToken),
+            () => nobody.Invoker.AtListed(plain).UnaryAsync(AuthMethods.Authenticate, new() { Name = "root", Password = "secret" }, CallOptions.None),
         ];
 
         foreach (Func<Task> call in calls)
             Assert.EndsWith($"add {plain} to the endpoints", (await Assert.ThrowsAnyAsync<CallException>(call)).Message, StringComparison.Ordinal);
-        Assert.Equal(2UL, (await nobody.Maintenance.StatusAsync(plain)).Header.MemberId);
+        Assert.Equal(2UL, (await nobody.Invoker.AtListed(plain).UnaryAsync(MaintenanceMethods.Status, new(), CallOptions.None)).Header.MemberId);
         Assert.False(cluster[2].HasSeenLogin);
 
-        user.Invoker.UseEndpoints([cluster[1].Url, plain]);
         Assert.Equal(2UL, (await user.Maintenance.StatusAsync(plain)).Header.MemberId);
         Assert.True(cluster[2].HasSeenLogin);
     }
