@@ -53,6 +53,9 @@ internal sealed class GlobalFlags
     /// <summary>The name of the context that the command uses, or the full path of its file; null for none.</summary>
     public string? UsedContext { get; set; }
 
+    /// <summary>Says which context the flags have set aside, and why; null if none.</summary>
+    public string? UnusedContext { get; set; }
+
     /// <summary>True once the command has chosen its context, or none.</summary>
     public bool HasChosenContext { get; set; }
 

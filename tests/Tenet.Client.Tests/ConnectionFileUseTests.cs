@@ -34,7 +34,7 @@ public sealed class ConnectionFileUseTests : IDisposable
         Mount("..second", member.Urls[0], _authority.Issue("renewed", "app"));
         Directory.Delete(_directory["app/..first"], recursive: true);
 
-        await using TenetClient client = new($"ConnectionFile={_directory["app/connection.json"]}");
+        await using TenetClient client = new(_directory["app/connection.json"]);
         await client.Kv.PutAsync("key", "value");
         await Eventually.TrueAsync("the earlier client has the new certificate", async _ => await Record.ExceptionAsync(() => early.Kv.GetAsync("key")) is null);
     }

@@ -1,8 +1,9 @@
 using Tenet.Client.Past.Plans;
+using Tenet.Foundation.Text;
 
 namespace Tenet.Ctl.Changes;
 
-/// <summary>How to undo a run: by its own revisions, which keeps what others have written.</summary>
+/// <summary>How to undo a run: by its own revisions, which keeps what others have written. Any other cluster refuses the commands.</summary>
 /// <param name="Heading">What the commands do, without a colon.</param>
 /// <param name="Commands">One on each line. A run writes each key once, so their order does not matter.</param>
 internal sealed record WayBack(string Heading, string Commands)
@@ -15,7 +16,7 @@ internal sealed record WayBack(string Heading, string Commands)
     {
         if (outcome.RevisionBefore == 0)
             return null;
-        IEnumerable<string> lines = outcome.Revisions.Parts(RangesMax).Select(part => Line("rollback", $"--only {part}"));
+        IEnumerable<string> lines = outcome.Revisions.Parts(RangesMax).Select(part => Line("rollback", $"--only {part} --cluster-id {HexId.Text(shown.Plan.ClusterId)}"));
         if (!outcome.HasLostAnswers)
             return new("To undo this", string.Join('\n', lines));
         return new(

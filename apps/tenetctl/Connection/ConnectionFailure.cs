@@ -59,6 +59,6 @@ internal static class ConnectionFailure
         FaultKind.NoClientCertificate => "Give --cert and --key, or a --context that has them",
         FaultKind.ExpiredClient => "Get a new one: in a cluster of tenet init, root makes it with `user issue`, and a running member renews its machine's",
         FaultKind.RefusedClient => "Check that --cert is from the cluster's CA and not revoked. The member's log says why",
-        _ => "Check the member's settings for TLS. Its log says more",
+        _ => "Check that this is a client URL and no peer URL, and the member's settings for TLS. Its log says more",
     };
 }

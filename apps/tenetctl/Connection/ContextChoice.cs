@@ -27,8 +27,14 @@ internal static class ContextChoice
                 return;
             }
 
+            flags.UnusedContext = TerminalText.Safe($"context {name} is not used, because {Phrases.WithoutUrlSecrets(other)} is not one of its endpoints");
+
+            // Whoever names a context must not get this machine's root in its place.
             if (named is not null)
-                warnings.Line(TerminalText.Safe($"warning: the context {name} is not used, because {Phrases.WithoutUrlSecrets(other)} is not one of its endpoints"));
+            {
+                warnings.Line($"warning: the {flags.UnusedContext}");
+                return;
+            }
         }
 
         LocalMachine.Complete(flags, MachineLayout.Directory);

@@ -75,6 +75,7 @@ internal static partial class PrintedConnection
         _ => flag.ValueText,
     };
 
-    [GeneratedRegex("(?<=['`])tenetctl (?!context |-)([^'`]+)")]
+    /// <summary><c>user issue</c> is advised to somebody whose own certificate no longer works.</summary>
+    [GeneratedRegex("(?<=['`])tenetctl (?!context |user issue |-)([^'`]+)")]
     private static partial Regex QuotedCommand();
 }

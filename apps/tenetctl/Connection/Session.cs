@@ -181,8 +181,12 @@ internal sealed class Session : IAsyncDisposable
     private bool IsConnecting(CallException exception) =>
         _options.User is not null && (exception.Message == EtcdErrors.AuthFailed.Message || _failedMethod == AuthMethods.Authenticate.Path);
 
-    private string Explain(CallException failure) =>
-        ConnectionFailure.Text(failure, [.. Calls.Pool.InUse.Select(static one => (one.Channel.Endpoint, ConnectionFault.Of(one.LastFailure)))], _flags.UsedContext);
+    private string Explain(CallException failure)
+    {
+        string text = ConnectionFailure.Text(failure, [.. Calls.Pool.InUse.Select(static one => (one.Channel.Endpoint, ConnectionFault.Of(one.LastFailure)))], _flags.UsedContext);
+        bool missesContext = _flags.UnusedContext is not null && ConnectionFault.Of(failure) is { Kind: not FaultKind.NoServer };
+        return missesContext ? $"{text}. The {_flags.UnusedContext}. For a new member, add it to the context's file, or run `user issue` again" : text;
+    }
 
     private void Told(FailedAttempt attempt)
     {

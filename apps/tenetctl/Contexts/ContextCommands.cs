@@ -66,7 +66,13 @@ internal static class ContextCommands
     {
         Example = "tenetctl context list",
         CheckArguments = Pki.PkiCalls.NoArguments,
-        Run = invocation => Show(globals, invocation, ContextReports.List(globals.Contexts)),
+        Run = invocation =>
+        {
+            Report list = ContextReports.List(globals.Contexts);
+            if (globals.Contexts.Names.Count > 0)
+                WarnOfVariables(invocation, globals.Contexts.Current);
+            return Show(globals, invocation, list);
+        },
     };
 
     private static Command Current(GlobalFlags globals) => new("current", "Prints the name of the current context")

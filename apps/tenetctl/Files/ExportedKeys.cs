@@ -25,8 +25,8 @@ internal sealed class ExportedKeys(Selection selection, PastMoment? moment) : ID
     {
         if (selection.Start is not null)
         {
-            _runs = new(link, selection);
-            return Point = (await _runs.FindAsync(looksAtLater: false)).From.Point;
+            _runs = await ChangeRuns.ReadAsync(link, selection, looksAtLater: false);
+            return Point = _runs.Period.From.Point;
         }
 
         Point = await new PointFinder(link, selection.Keys, await link.HeaderAsync(selection.Keys)).FindAsync(moment);

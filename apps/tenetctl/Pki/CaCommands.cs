@@ -47,7 +47,8 @@ internal static class CaCommands
             CheckArguments = PkiCalls.NoArguments,
         };
         Flag<bool> force = command.Flags.Switch("force", false, "also if members or users have no certificate of the new CA");
-        command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiRetire, new RetireRequest { Force = force.Value }), session.InAdvice));
+        command.Run = invocation =>
+            PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiRetire, new RetireRequest { Force = force.Value }), session.InAdvice));
         return command;
     }
 

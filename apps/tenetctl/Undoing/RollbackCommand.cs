@@ -1,10 +1,12 @@
 using Tenet.Client.Past.Plans;
+using Tenet.Client.Past.Reading;
 using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Times;
+using Tenet.Foundation.Text;
 
 namespace Tenet.Ctl.Undoing;
 
@@ -16,6 +18,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
     private readonly Flag<bool> _keepLeased = flags.Switch("keep-leased", false, "neither change nor delete keys that have a lease");
     private readonly Flag<bool> _restoreExpired = flags.Switch("restore-expired", false, "bring back keys whose lease has ended. They get no lease, and never expire");
     private readonly Flag<bool> _controllersStopped = flags.Switch("controllers-stopped", false, "confirm that Kubernetes' controller managers and operators are stopped");
+    private readonly Flag<string> _clusterId = flags.Text("cluster-id", "", "refuse any other cluster than this one. A printed undo has it, because revisions mean other writes elsewhere");
     private readonly PlanFlags _plan = new(flags);
 
     public static Command Create(GlobalFlags globals)
@@ -61,8 +64,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
         Selection selection = _selector.Read(prefix, needsStart: true);
         await using Session session = await Session.OpenAsync(globals, invocation);
         PlanRunner.CheckFormat(session);
-        using Rollback rollback = await session.ReadPastAsync(
-            link => new RollbackPlanner(link) { KeepsLeased = _keepLeased.Value, RestoresExpired = _restoreExpired.Value }.PlanAsync(selection));
+        using Rollback rollback = await session.ReadPastAsync(link => PlanAsync(link, selection));
         await new PlanRunner(session, globals, _plan).RunAsync(new ShownPlan(rollback.Plan, Title(prefix, selection, rollback))
         {
             Point = rollback.From.Point,
@@ -81,6 +83,17 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
         // A mistyped name or revision must not look like a mistake that is undone.
         bool isAimed = !selection.IsAllSince || !_selector.IsPrefix;
         return isAimed && rollback.IsEmpty ? throw new CommandException(ExitCode.Error, "nothing is selected. Check the keys, the revision and the author with `history`") : ExitCode.Success;
+    }
+
+    private async Task<Rollback> PlanAsync(ClusterLink link, Selection selection)
+    {
+        if (_clusterId.IsGiven && HexId.Text((await link.HeaderAsync(selection.Keys)).ClusterId) is var found && found != _clusterId.Value)
+        {
+            throw new CommandException(
+                ExitCode.Error, $"this is cluster {found}, and not {GoQuote.Text(_clusterId.Value)}. Nothing was written. Choose the cluster with --context or --endpoints");
+        }
+
+        return await new RollbackPlanner(link) { KeepsLeased = _keepLeased.Value, RestoresExpired = _restoreExpired.Value }.PlanAsync(selection);
     }
 
     /// <summary>A prefix or <c>--all</c> with a revision or a time in <c>--to</c> was released before <c>--controllers-stopped</c>, so scripts use it without.</summary>

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Tenet.Client.Connections;
 using Tenet.Foundation.Text;
 
 namespace Tenet.Client;
@@ -62,9 +63,15 @@ internal static class ClientSettings
         return options;
     }
 
-    /// <summary>Endpoints with commas between them, or <c>Endpoints=…;User=…</c> with any of the settings.</summary>
+    /// <summary>Endpoints with commas between them, the path of a <c>connection.json</c>, or <c>Endpoints=…;User=…</c> with any of the settings.</summary>
     private static void ReadConnectionString(TenetClientOptions options, string text, string path)
     {
+        if (!text.Contains('=', StringComparison.Ordinal) && !text.Contains("://", StringComparison.Ordinal) && text.EndsWith(ConnectionFile.Name, StringComparison.Ordinal))
+        {
+            options.ConnectionFile = text;
+            return;
+        }
+
         if (!text.Contains('=', StringComparison.Ordinal) || text.StartsWith("unix", StringComparison.Ordinal))
         {
             options.Endpoints = Listed(text);

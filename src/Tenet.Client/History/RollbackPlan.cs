@@ -26,7 +26,7 @@ public sealed class RollbackPlan : IDisposable
         Notes = RollbackNote.Of(rollback.Plan.Notes, prefix);
     }
 
-    /// <summary>The number of keys to write.</summary>
+    /// <summary>The number of keys to write. It is 0 also if the filter selects nothing.</summary>
     public long Count => _rollback.Plan.Count;
 
     /// <summary>The writes: creations first, and deletions last.</summary>

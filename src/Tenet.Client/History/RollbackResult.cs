@@ -13,4 +13,7 @@ public sealed class RollbackResult
 
     /// <summary>Selects exactly the revisions that it has written, to roll those back; null if there are none.</summary>
     public ChangeFilter? Undo { get; }
+
+    /// <summary>Returns the number of keys and the notes, for logs and debuggers.</summary>
+    public override string ToString() => string.Join(". ", Notes.Select(static note => note.ToString()).Prepend($"Keys written: {Written}"));
 }

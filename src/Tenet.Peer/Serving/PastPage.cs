@@ -12,6 +12,12 @@ internal static class PastPage
 
     public static async Task AnswerAsync(HttpContext http, PeerContext peers)
     {
+        if (!HttpMethods.IsPost(http.Request.Method))
+        {
+            await Replies.WrongMethodAsync(http, "POST");
+            return;
+        }
+
         if (await ProtobufPages.ReadAsync(http, peers, PeerPastRequest.Parser) is not { } request)
             return;
         try

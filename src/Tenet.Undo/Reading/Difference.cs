@@ -42,8 +42,8 @@ internal sealed class Difference : IDisposable
     {
         if (selection.IsWholePeriod)
             return await StateComparison.RunAsync(link, selection, compared => OfStatesAsync(link, selection.Keys, compared, dropsValues));
-        using ChangeRuns runs = new(link, selection);
-        (_, PastState from, PastState to) = await runs.FindAsync(looksAtLater: false);
+        using ChangeRuns runs = await ChangeRuns.ReadAsync(link, selection, looksAtLater: false);
+        (_, PastState from, PastState to) = runs.Period;
         Difference difference = new(link, from, to, dropsValues) { Omissions = runs.Omissions };
         return await difference.FillAsync(link, () =>
         {

@@ -137,7 +137,7 @@ public sealed class ExportImportTests : IAsyncLifetime
         Assert.Equal("changed\n0\nequal\n3\n", await AllAsync());
         Assert.Equal(0, (await TryAsync(File, "import", "-", "--yes", "--only-new")).ExitCode);
         Assert.Equal("changed\n0\nequal\n3\nnew\n1\n", await AllAsync());
-        Assert.Contains("rollback changed --to 4", (await TryAsync(File, "import", "-", "--yes")).Out);
+        Assert.Contains(" rollback --only 5 --cluster-id ", (await TryAsync(File, "import", "-", "--yes")).Out);
         Assert.Equal("changed\n2\nequal\n3\nnew\n1\n", await AllAsync());
     }
 

@@ -189,10 +189,21 @@ public sealed class RollbackTests
         await File.WriteAllTextAsync(scratch["keys.json"], file);
         await using Stage stage = await Stage.StartAsync();
         await stage.PutAsync("/app/dns", "old");
-        ToolRun run = (await stage.RunAsync($"import {scratch["keys.json"]} --yes")).Says(0, $" {undo}\n");
+        ToolRun run = (await stage.RunAsync($"import {scratch["keys.json"]} --yes")).Says(0, $" {undo} --cluster-id ");
         await stage.PutAsync("/app/order", "paid");
         (await Stage.RunAsync([.. run.Undo, "--yes"])).Says(0);
         Assert.Equal(["/app/dns=old", "/app/order=paid"], await stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_printed_undo_is_refused_by_another_cluster_that_has_its_revisions()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await using Stage other = await Stage.StartAsync(static options => options with { InitialClusterToken = "other" });
+        await Task.WhenAll(stage.FillAsync(1), other.FillAsync(2));
+        ToolRun run = (await stage.RunAsync("rollback --only 2 --yes")).Says(0, "--only 3 ");
+        (await other.RunAsync(string.Join(' ', [.. run.Undo.SkipWhile(static word => word != "rollback"), "--yes"]))).Says(1, "this is cluster ", "Nothing was written");
+        Assert.Equal(2, (await other.KeysAsync()).Length);
     }
 
     [Theory]

@@ -163,7 +163,7 @@ public sealed class SelectorTests
         await stage.PutAsync("/a/k", "v");
         await stage.DeleteAsync("/a/");
         (await stage.RunAsync("rollback /a/ --since 1h --deletions --yes")).Says(0, "Created 1,");
-        (await stage.RunAsync("rollback /a/ --to 1h --yes")).Says(1, "no member that answers knows the revision at");
+        (await stage.RunAsync("rollback /a/ --to 1h --yes")).Says(1, "before the cluster's first write");
         Assert.Equal(["/a/k=v"], await stage.KeysAsync());
     }
 

@@ -61,7 +61,7 @@ public sealed class WritingTests
             return await send();
         };
         (await stage.RunAsync($"rollback /a/ --to {past} --yes", cancellation: interruption.Token)).Says(
-            1, "Created 128,", "Not written: 172 keys.", $"rollback /a/ --only {past + 2}\n", $"interrupted. 128 of 300 keys written. Run the command again with --to {past} ");
+            1, "Created 128,", "Not written: 172 keys.", $"rollback /a/ --only {past + 2} ", $"interrupted. 128 of 300 keys written. Run the command again with --to {past} ");
         Assert.Equal(128, (await stage.KeysAsync()).Length);
         (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "172 to create, 0 to change, 0 to delete, 128 equal.");
         Assert.Equal(300, (await stage.KeysAsync()).Length);
@@ -103,7 +103,7 @@ public sealed class WritingTests
         (Stage stage, long past) = await EmptiedAsync(200);
         await using Stage _ = stage;
         LoseOnce(stage, send => isApplied ? send() : Task.CompletedTask);
-        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "Created 200,", $"To undo this:\n  tenetctl --endpoints={stage.Endpoint} rollback /a/ --only {past + 2}-{past + 3}\n");
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "Created 200,", $"To undo this:\n  tenetctl --endpoints={stage.Endpoint} rollback /a/ --only {past + 2}-{past + 3} ");
         RangeResult all = await stage.Client.Kv.RangeAsync(KeyRange.All);
         Assert.Equal((200, past + 3), (all.Items.Count, all.Revision));
     }

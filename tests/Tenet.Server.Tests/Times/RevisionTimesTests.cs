@@ -116,6 +116,8 @@ public sealed class RevisionTimesTests
         Assert.Equal([missed, 0, missed], cluster.Run(follower.Running.CallAsync(Routes.TimesOf, new TimesOfRequest { Revisions = { 2, 3, 2 } }, cluster.Call)).UnixSeconds);
         cluster.Network.Kind = Peers.PeerKind.OlderTenet;
         Assert.Matches(@"none after 2026-11-22T12:00:0\dZ and before 2026-11-22T12:00:[23]\dZ", Refusal(cluster, follower, At(missed)));
+        Assert.Contains(". No answer came from ", Refusal(cluster, follower, At(missed)), StringComparison.Ordinal);
+        cluster.Network.Kind = Peers.PeerKind.Tenet;
         Assert.Equal(1, RevisionAt(cluster, leader, missed));
         Assert.Matches(@"This one knows the times from 2026-11-22T12:00:0\dZ on$", Refusal(cluster, leader, At(missed - 3600)));
         Assert.Contains("still to come", Refusal(cluster, leader, At(missed + 3600)), StringComparison.Ordinal);

@@ -28,8 +28,8 @@ internal sealed class RollbackPlanner(ClusterLink link)
     {
         if (selection.IsAllSince)
             return await StateComparison.RunAsync(link, selection, compared => FillAsync(new(NewPlan(compared.Header), compared.From, compared.To), compared.Keys));
-        using ChangeRuns runs = new(link, selection);
-        (ResponseHeader header, PastState from, PastState to) = await runs.FindAsync(looksAtLater: true);
+        using ChangeRuns runs = await ChangeRuns.ReadAsync(link, selection, looksAtLater: true);
+        (ResponseHeader header, PastState from, PastState to) = runs.Period;
         Rollback rollback = new(NewPlan(header), from, to) { Omissions = runs.Omissions };
         foreach (Google.Protobuf.ByteString key in runs.InDoubt)
             rollback.InDoubt.Add(key);

@@ -29,6 +29,7 @@ internal sealed class ChangeList : IDisposable
     private readonly RevisionSpool _revisions;
     private RevisionTimes _times = new();
     private bool _hasUnknownAuthors;
+    private bool _hasUnknownTimes;
 
     /// <summary>The start, if its time is one whose revision nobody knows, such as one before the cluster began.</summary>
     private DateTimeOffset? _earliest;
@@ -81,7 +82,12 @@ internal sealed class ChangeList : IDisposable
     /// <param name="keysMax">The number of keys to keep for each.</param>
     /// <exception cref="UndoException">The period is not known.</exception>
     /// <exception cref="CallException">A call failed.</exception>
-    public static async Task<ChangeList> ReadAsync(ClusterLink link, Selection selection, int revisionsMax, long keysMax)
+    public static Task<ChangeList> ReadAsync(ClusterLink link, Selection selection, int revisionsMax, long keysMax) =>
+        link.ReadWholeAsync(member => ReadOnceAsync(member, selection, revisionsMax, keysMax), static list => !list._hasUnknownAuthors && !list._hasUnknownTimes);
+
+    public void Dispose() => _revisions.Dispose();
+
+    private static async Task<ChangeList> ReadOnceAsync(ClusterLink link, Selection selection, int revisionsMax, long keysMax)
     {
         PointFinder points = new(link, selection.Keys, await link.HeaderAsync(selection.Keys));
         ChangeList list = new(link, selection, await points.FindAsync(selection.End), Math.Min(revisionsMax, RevisionsMax), keysMax)
@@ -100,8 +106,6 @@ internal sealed class ChangeList : IDisposable
             throw;
         }
     }
-
-    public void Dispose() => _revisions.Dispose();
 
     private ListedRevision At(int index)
     {
@@ -201,7 +205,8 @@ internal sealed class ChangeList : IDisposable
         Stamp newestCut = At(certain).Stamp;
         _revisions.Keep(certain);
         Reached = newestCut.Revision;
-        if (newestCut.Time is null)
+        _hasUnknownTimes = newestCut.Time is null;
+        if (_hasUnknownTimes)
             Lack = $"no member that answers knows the time of that revision, so it may be before '{_selection.Start!.Text}'. Start from a revision instead";
         else
             (_start, Lack) = (Reached, null);

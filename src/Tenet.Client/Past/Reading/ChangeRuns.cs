@@ -18,43 +18,33 @@ namespace Tenet.Client.Past.Reading;
 internal readonly record struct ChangeRun(ByteString Key, Change Sum, Stamp Last, bool IsLatest, bool IsOverwritten);
 
 /// <summary>Sums the selected changes key by key. Keys are held in memory, and values in a spool.</summary>
-internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDisposable
+internal sealed class ChangeRuns : IDisposable
 {
     private const int RunsMax = 5_000_000;
 
-    private readonly ChangeSpool _values = new(link.Allowance);
+    private readonly MemoryAllowance? _allowance;
+    private readonly ChangeSpool _values;
     private readonly List<Run> _runs = [];
     private readonly Dictionary<ByteString, Run> _latest = [];
     private readonly HashSet<ByteString> _inDoubt = [];
 
+    private ChangeRuns(MemoryAllowance? allowance) => (_allowance, _values) = (allowance, new(allowance));
+
     public Omissions Omissions { get; private set; }
+
+    /// <summary>The present when the reading began, and the states before and after the changes.</summary>
+    public (ResponseHeader Header, PastState From, PastState To) Period { get; private set; }
 
     /// <summary>The keys with a change that may be selected, but whose author is not known.</summary>
     public IReadOnlyCollection<ByteString> InDoubt => _inDoubt;
 
+    /// <param name="link">The cluster.</param>
+    /// <param name="selection">The changes.</param>
     /// <param name="looksAtLater">True to read on to the present, to find all keys that were written since, and those that have expired.</param>
     /// <exception cref="UndoException">The changes are not known, cannot be read, or are too many.</exception>
     /// <exception cref="CallException">A call failed.</exception>
-    public async Task<(ResponseHeader Header, PastState From, PastState To)> FindAsync(bool looksAtLater)
-    {
-        ResponseHeader now = await link.HeaderAsync(selection.Keys);
-        (PastPoint from, PastPoint to) = await new PointFinder(link, selection.Keys, now).FindPeriodAsync(selection);
-        ChangeReader reader = new(link, selection.Keys);
-        long until = looksAtLater ? Math.Max(now.Revision, to.Revision) : to.Revision;
-        await reader.ReadAsync(
-            new() { AfterRevision = from.Revision, UntilRevision = until, ValuesUntilRevision = to.Revision },
-            (stamp, change) => Add(stamp, change, Judge(stamp, change)));
-        Omissions = reader.Omitted(_inDoubt.Count > 0);
-        _values.Flush();
-        return (now, await PastState.OfAsync(link, from), await PastState.OfAsync(link, to));
-
-        bool? Judge(Stamp stamp, Event change)
-        {
-            if (looksAtLater && IsExpiryOfRun(stamp, change))
-                return true;
-            return stamp.Revision <= to.Revision ? selection.Has(stamp, change) : false;
-        }
-    }
+    public static Task<ChangeRuns> ReadAsync(ClusterLink link, Selection selection, bool looksAtLater) =>
+        link.ReadWholeAsync(member => ReadOnceAsync(member, selection, looksAtLater), static runs => runs._inDoubt.Count == 0);
 
     /// <summary>The runs in the order of their keys, and the older one first.</summary>
     public IEnumerable<ChangeRun> Read()
@@ -69,10 +59,46 @@ internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDispo
 
     public void Dispose() => _values.Dispose();
 
+    private static async Task<ChangeRuns> ReadOnceAsync(ClusterLink link, Selection selection, bool looksAtLater)
+    {
+        ChangeRuns runs = new(link.Allowance);
+        try
+        {
+            await runs.FindAsync(link, selection, looksAtLater);
+            return runs;
+        }
+        catch
+        {
+            runs.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>etcd leaves out a previous value that is compacted meanwhile. A rollback would take the change for a creation, and delete the key.</summary>
     private static Pair? PreviousOf(Event change) => change is { PrevKv: null, Kv.Version: not 1 }
         ? throw new UndoException($"the member has not sent what revision {change.Kv.ModRevision} replaced. That revision may just have been compacted")
         : change.PrevKv;
+
+    private async Task FindAsync(ClusterLink link, Selection selection, bool looksAtLater)
+    {
+        ResponseHeader now = await link.HeaderAsync(selection.Keys);
+        (PastPoint from, PastPoint to) = await new PointFinder(link, selection.Keys, now).FindPeriodAsync(selection);
+        ChangeReader reader = new(link, selection.Keys);
+        long until = looksAtLater ? Math.Max(now.Revision, to.Revision) : to.Revision;
+        await reader.ReadAsync(
+            new() { AfterRevision = from.Revision, UntilRevision = until, ValuesUntilRevision = to.Revision },
+            (stamp, change) => Add(stamp, change, Judge(stamp, change)));
+        Omissions = reader.Omitted(_inDoubt.Count > 0);
+        _values.Flush();
+        Period = (now, await PastState.OfAsync(link, from), await PastState.OfAsync(link, to));
+
+        bool? Judge(Stamp stamp, Event change)
+        {
+            if (looksAtLater && IsExpiryOfRun(stamp, change))
+                return true;
+            return stamp.Revision <= to.Revision ? selection.Has(stamp, change) : false;
+        }
+    }
 
     /// <summary>An expiry is nobody's write. It belongs to the write that gave the key its lease, and is undone with that.</summary>
     private bool IsExpiryOfRun(Stamp stamp, Event change) => stamp.IsEndOfLease && _latest.GetValueOrDefault(change.Kv.Key) is { IsOverwritten: false };
@@ -83,7 +109,7 @@ internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDispo
         if (_runs.Count + _inDoubt.Count > RunsMax)
             throw new UndoException($"more than {RunsMax:N0} changes are selected. Choose a longer prefix or a shorter period");
         if (isSelected is null && _inDoubt.Add(key))
-            link.Allowance?.Take(key.Length);
+            _allowance?.Take(key.Length);
         Run? run = _latest.GetValueOrDefault(key);
         Pair? after = change.Type == Event.Types.EventType.Delete ? null : change.Kv;
         if (isSelected != true)

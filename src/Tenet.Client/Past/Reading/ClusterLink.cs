@@ -65,6 +65,39 @@ internal sealed class ClusterLink(ICallInvoker calls, CallOptions bounded, Cance
         }
     }
 
+    /// <summary>
+    /// Reads at any member, and if the result has gaps, at each until one gives it whole. A member asks its peers for what it lacks, but an older
+    /// one neither asks nor tells.
+    /// </summary>
+    /// <returns>The first result, unless a later one is whole.</returns>
+    public async Task<T> ReadWholeAsync<T>(Func<ClusterLink, Task<T>> read, Func<T, bool> isWhole)
+        where T : class, IDisposable
+    {
+        T first = await read(this);
+        foreach (ICallInvoker member in Endpoints.Count > 1 && !isWhole(first) ? Endpoints : [])
+        {
+            T? other = null;
+            try
+            {
+                other = await read(new(member, bounded, cancellation) { Progress = Progress, Time = Time, Allowance = Allowance, IsSerializable = IsSerializable, ClusterId = ClusterId });
+            }
+            catch (Exception failure) when (failure is CallException or UndoException or OperationCanceledException)
+            {
+                // The first result says what it lacks. A cancellation is noticed by the next call.
+            }
+
+            if (other is not null && isWhole(other))
+            {
+                first.Dispose();
+                return other;
+            }
+
+            other?.Dispose();
+        }
+
+        return first;
+    }
+
     /// <exception cref="UndoException">The header is of another cluster than the earlier ones.</exception>
     public ResponseHeader Checked(ResponseHeader header)
     {

@@ -81,13 +81,30 @@ internal sealed class PointFinder(ClusterLink link, KeySelector keys, ResponseHe
         {
             return await FindAsync(start);
         }
-        catch (UndoException unknown) when (unknown.IsUnknownTime && !selection.IsWholePeriod)
+        catch (UndoException unknown) when (unknown.IsUnknownTime)
         {
-            TimesOfResponse first = await link.CallAsync(ClientMethod.Of(Routes.TimesOf), new TimesOfRequest { Revisions = { FirstWrite } });
-            DateTimeOffset? time = start.Ago is { } ago ? Stamp.TimeOf(first.NowUnixNanos) - ago : start.Time;
-            if (first.UnixSeconds is [> 0 and long second] && time <= DateTimeOffset.FromUnixTimeSeconds(second))
-                return new(now.ClusterId, FirstWrite - 1);
-            throw;
+            if (!await IsBeforeFirstWriteAsync(start))
+                throw;
+            return selection.IsWholePeriod
+                ? throw new UndoException($"{unknown.Message}. That time is before the cluster's first write: the empty store is revision 1", unknown.InnerException)
+                : new(now.ClusterId, FirstWrite - 1);
+        }
+    }
+
+    private async Task<bool> IsBeforeFirstWriteAsync(PastMoment moment)
+    {
+        try
+        {
+            return await link.AnyThenEach.FirstAnswerAsync(async calls =>
+            {
+                TimesOfResponse first = await calls.UnaryAsync(ClientMethod.Of(Routes.TimesOf), new() { Revisions = { FirstWrite } }, link.Bounded, link.Cancellation);
+                DateTimeOffset? time = moment.Ago is { } ago ? Stamp.TimeOf(first.NowUnixNanos) - ago : moment.Time;
+                return first.UnixSeconds is [> 0 and long second] ? time <= DateTimeOffset.FromUnixTimeSeconds(second) : throw new CallException(StatusCode.OutOfRange, "it has no time");
+            });
+        }
+        catch (CallException)
+        {
+            return false;
         }
     }
 

@@ -34,4 +34,7 @@ internal static class JournalErrors
         StatusCode.OutOfRange,
         $"no member that answers knows the revision at {time}. This one knows the times from {oldest} on, "
         + $"but none after {from} and before {to}, when it was stopped or behind");
+
+    /// <summary>One of the two refusals above, while other members may know the time. Start them, or ask them if they are older Tenets.</summary>
+    public static EtcdError TimeOfSilentMembers(string refusal, string members) => new(StatusCode.OutOfRange, $"{refusal}. No answer came from {members}");
 }

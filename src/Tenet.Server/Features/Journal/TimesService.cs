@@ -3,6 +3,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server.Features.Journal;
@@ -62,8 +63,10 @@ internal sealed class TimesService(LocalMember member, MemberData data, OwnRecor
     private async Task<RevisionAtResponse> FindAsync(DateTimeOffset time, CallContext context)
     {
         (TimedState? own, EtcdError? refusal) = await Own.FindAsync(time, context.Cancellation);
-        TimedState best = await NewPeers().RefineAsync(time, own, context.Cancellation) ?? throw refusal!.ToException();
-        return best.Response;
+        PeerRecords others = NewPeers();
+        if (await others.RefineAsync(time, own, context.Cancellation) is { } best)
+            return best.Response;
+        throw (others.Failed.Count == 0 ? refusal! : JournalErrors.TimeOfSilentMembers(refusal!.Message, PeerSurvey.Names(others.Failed))).ToException();
     }
 
     private DateTimeOffset TimeOf(Moment? moment)

@@ -1,0 +1,15 @@
+# shellcheck shell=bash
+TENET_DIR=$PWD/prod tenet init --name prod --host 10.0.0.1 --port 2479 &>prod.log &
+TENET_DIR=$PWD/staging tenet init --name staging --host 10.0.0.2 &>staging.log &
+for cluster in prod staging; do
+  TENET_DIR=$PWD/$cluster eventually says true tenetctl auth status
+  TENET_DIR=$PWD/$cluster tenetctl put /app/cluster "is $cluster"
+done
+TENET_DIR=$PWD/prod tenetctl user issue app --prefix /app/
+TENET_DIR=$PWD/staging tenetctl user issue me --prefix /app/
+cp me/ca.crt ca.crt
+cp me/tls.crt me.crt
+cp me/tls.key me.key
+page 'Contexts' >out
+says $'is prod\n/app/cluster\nis staging' cat out
+says prod tenetctl context current
