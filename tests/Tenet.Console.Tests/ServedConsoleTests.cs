@@ -85,7 +85,7 @@ public sealed class ServedConsoleTests : IDisposable
             ClientTls = new TlsSettings { CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = authority.File, ClientCertAuth = true },
         });
         TestPair client = authority.Issue("client", byCertificate ? "root" : "");
-        string[] flags = ["--endpoints", member.Urls[0], "--cacert", authority.File, "--cert", client.CertFile, "--key", client.KeyFile, "--command-timeout=60s"];
+        string[] flags = ["--endpoints", member.Urls[0], "--cacert", authority.File, "--cert", client.CertFile, "--key", client.KeyFile, "--command-timeout=60s", "--dial-timeout=60s"];
         await using (ServedConsole setUp = new([.. flags, "--write"]))
         {
             await PostAsync(setUp.Url, "v3/auth/user/add", "{\"name\":\"root\",\"password\":\"secret\"}");
