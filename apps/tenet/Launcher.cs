@@ -147,10 +147,14 @@ internal static class Launcher
         return problem is null ? options : null;
     }
 
+    /// <summary>People who have just run <c>tenet init</c> try these next.</summary>
+    private static string ClientHint(string word) =>
+        word is "status" or "get" or "put" or "member" or "user" or "backup" or "history" ? $". The client has this command: run 'tenetctl {word}'" : "";
+
     private static FlagValues Complete(FlagValues flags, IReadOnlyList<string> rest, Dictionary<string, string> variables, ILog log)
     {
         if (rest.Count > 0)
-            throw new FlagsRefusedException($"\"{rest[0]}\" is not a valid flag");
+            throw new FlagsRefusedException($"\"{rest[0]}\" is not a valid flag{ClientHint(rest[0])}");
         if (ConfigurationFile.PathOf(flags, variables) is { Length: > 0 } file)
             ConfigurationFile.Read(file, flags = new FlagValues { AreFromFile = true });
         else if (EnvironmentVariables.Apply(variables, flags, log) is { } malformed)

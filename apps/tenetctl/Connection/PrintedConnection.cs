@@ -75,7 +75,7 @@ internal static partial class PrintedConnection
         _ => flag.ValueText,
     };
 
-    /// <summary><c>user issue</c> is advised to somebody whose own certificate no longer works.</summary>
+    /// <summary><c>user issue</c> is advised to somebody whose own certificate has expired.</summary>
     [GeneratedRegex("(?<=['`])tenetctl (?!context |user issue |-)([^'`]+)")]
     private static partial Regex QuotedCommand();
 }

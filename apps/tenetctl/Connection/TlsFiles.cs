@@ -17,7 +17,13 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, bool Ski
 {
     public static TlsFiles Of(GlobalFlags flags) => new(
         NotEmpty(flags.Cert), NotEmpty(flags.Key), NotEmpty(flags.CaCert), flags.InsecureSkipTlsVerify.Value, flags.InsecureTransport.Value,
-        flags.InsecureDiscovery.Value ? "" : flags.DiscoverySrv.Value);
+        flags.InsecureDiscovery.Value ? "" : flags.DiscoverySrv.Value)
+    {
+        IsFromFile = flags.IsFilled(flags.Cert) || flags.IsFilled(flags.CaCert),
+    };
+
+    /// <summary>True if the user has not typed the paths. Errors then name them, which etcdctl's do not.</summary>
+    public bool IsFromFile { get; init; }
 
     /// <summary>True while this process may still drop the system's CAs: it is tenetctl's own, and will reach only one cluster.</summary>
     public static bool MaySkipSystemCas { get; set; }
@@ -51,7 +57,9 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, bool Ski
         }
         catch (TrustException failure)
         {
-            throw new CommandException(ExitCode.BadArguments, failure.InnerException is CryptographicException ? "x509: malformed certificate" : failure.Message, failure);
+            string problem = failure.InnerException is CryptographicException ? "x509: malformed certificate" : failure.Message;
+            string files = failure.Part == TrustPart.Cas ? CaCert : $"{Cert} and {Key}";
+            throw new CommandException(ExitCode.BadArguments, IsFromFile && !problem.Contains(files, StringComparison.Ordinal) ? $"{files}: {problem}" : problem, failure);
         }
     }
 

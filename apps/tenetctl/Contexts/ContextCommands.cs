@@ -120,7 +120,7 @@ internal static class ContextCommands
         }
 
         (ConnectionFile stored, ConnectionFile file) = invocation.Arguments is [_, var path] ? Linked(globals, path) : FromFlags(globals);
-        TlsFiles tls = new(file.Cert, file.Key, file.CaCert, SkipVerify: false, InsecureTransport: true);
+        TlsFiles tls = new(file.Cert, file.Key, file.CaCert, SkipVerify: false, InsecureTransport: true) { IsFromFile = true };
         tls.Open();
 
         // A printed command that names the context must not come to mean another cluster unnoticed.

@@ -37,7 +37,7 @@ internal sealed class WriterSearch : IAsyncDisposable
     }
 
     /// <summary>How long slow endpoints are waited for while the search can go on without them.</summary>
-    private TimeSpan Patience => _link.Limit / 5;
+    private TimeSpan GracePeriod => _link.Limit / 5;
 
     private CallOptions Remaining => new() { Timeout = TimeSpan.FromTicks(Math.Max(0, (_link.Limit - _link.Invoker.Time.GetElapsedTime(_begun)).Ticks)) };
 
@@ -88,7 +88,7 @@ internal sealed class WriterSearch : IAsyncDisposable
         return new(_survey.Answers, writers, _list.Task.IsCompleted ? await _list.Task.ConfigureAwait(false) : null, _words) { IsConfined = _link.IsConfined };
     }
 
-    private Task PauseAsync() => Task.Delay(Patience, _link.Invoker.Time, _ended.Token);
+    private Task PauseAsync() => Task.Delay(GracePeriod, _link.Invoker.Time, _ended.Token);
 
     private Task WaitForWriterAsync(string[] urls, Task? end = null) => _survey.CollectAsync(() => HasWriter ? [] : urls, end);
 
@@ -131,7 +131,7 @@ internal sealed class WriterSearch : IAsyncDisposable
     {
         if (writers.Length < 2)
             return writers;
-        using CancellationTokenSource timer = _link.After(Patience);
+        using CancellationTokenSource timer = _link.After(GracePeriod);
         using CancellationTokenSource impatient = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token, timer.Token);
         StatusResponse?[] views = await Task.WhenAll(
             writers.Select(writer => TryCallAsync(_members[writer.Endpoint], MaintenanceMethods.Status, new StatusRequest(), impatient.Token))).ConfigureAwait(false);

@@ -15,7 +15,7 @@ public sealed class ContextTests : IDisposable
     [Fact]
     public async Task Commands_go_to_the_current_context_unless_a_flag_names_another()
     {
-        await using TlsCluster prod = await TlsCluster.StartAsync();
+        await using TlsMember prod = await TlsMember.StartAsync();
         await using Stage staging = await Stage.StartAsync();
         Assert.Equal("local\n", (await RunAsync("context current")).Out);
         Assert.Equal("", (await RunAsync($"context add prod {prod.Files.Path}")).Says(0, "tenetctl context use prod").Error);
@@ -38,7 +38,7 @@ public sealed class ContextTests : IDisposable
     [Fact]
     public async Task Flags_win_and_no_other_endpoint_gets_the_certificate()
     {
-        await using TlsCluster prod = await TlsCluster.StartAsync();
+        await using TlsMember prod = await TlsMember.StartAsync();
         await using Stage plain = await Stage.StartAsync();
         (await RunAsync($"context add prod {prod.ConnectionFile}")).Says(0);
         (await RunAsync("context use prod")).Says(0);
@@ -59,7 +59,7 @@ public sealed class ContextTests : IDisposable
     [Fact]
     public async Task A_confirmation_names_the_context_and_the_printed_undo_stays_with_it()
     {
-        await using TlsCluster prod = await TlsCluster.StartAsync();
+        await using TlsMember prod = await TlsMember.StartAsync();
         await using Stage staging = await Stage.StartAsync();
         await File.WriteAllTextAsync(_home["a.env"], "A=1\n");
         (await RunAsync($"context add prod {prod.ConnectionFile}")).Says(0);
@@ -116,6 +116,19 @@ public sealed class ContextTests : IDisposable
         (await RunAsync("get a")).Says(128, "there is no context \"prod\"; there are local");
         (await RunAsync($"--endpoints={stage.Endpoint} get a")).Says(0);
         (await RunAsync("context use local")).Says(0);
+    }
+
+    [Fact]
+    public async Task A_key_that_does_not_fit_its_certificate_is_named()
+    {
+        await using TlsMember prod = await TlsMember.StartAsync();
+        (await RunAsync($"context add prod {prod.ConnectionFile}")).Says(0);
+
+        File.Copy(prod.Files["member-key.pem"], prod.Client.KeyFile, overwrite: true);
+
+        foreach (string line in (string[])["--context=prod get a", $"context add again {prod.ConnectionFile}"])
+            (await RunAsync(line)).Says(128, $"{prod.Client.CertFile} and {prod.Client.KeyFile}: tls: private key does not match public key");
+        (await RunAsync($"--endpoints={prod.Url} --cert={prod.Client.CertFile} --key={prod.Client.KeyFile} get a")).Says(128, "Error: tls: private key does not match public key");
     }
 
     [Theory]

@@ -40,7 +40,7 @@ public sealed class FailedConnectionTests
     [InlineData("expired certificate", "expired.pem has expired at", "user issue")]
     public async Task Each_of_Tenets_own_commands_names_the_cause(string failure, string cause, string remedy)
     {
-        await using TlsCluster cluster = await TlsCluster.StartAsync();
+        await using TlsMember cluster = await TlsMember.StartAsync();
         await using Stage plain = await Stage.StartAsync();
         using TestAuthority stranger = new(cluster.Files.Path, "stranger");
         TestPair expired = cluster.Authority.Issue("expired", "app", DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(-1));
@@ -85,7 +85,7 @@ public sealed class FailedConnectionTests
     [Fact]
     public async Task Each_endpoint_is_named_with_its_own_cause_and_without_its_secret()
     {
-        await using TlsCluster cluster = await TlsCluster.StartAsync();
+        await using TlsMember cluster = await TlsMember.StartAsync();
         string down = $"127.0.0.1:{Ports.Next()}";
         string[] words = [$"--endpoints=https://ann:hidden@{down},{cluster.Url}", $"--cacert={cluster.Authority.File}", "history"];
 

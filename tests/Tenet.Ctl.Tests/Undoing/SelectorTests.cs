@@ -36,6 +36,28 @@ public sealed class SelectorTests
     }
 
     [Fact]
+    public async Task Authors_that_one_endpoint_lacks_come_from_another()
+    {
+        const string Unknown = "the authors of some changes are not known";
+        await using Stage stage = await Stage.StartAsync();
+        await stage.PutAsync("/a/k", "v");
+        string current = stage.Endpoint;
+        await stage.RelayWithoutAuthorsAsync();
+        string older = stage.Endpoint;
+        string[] commands = ["rollback /a/ --since 1 --author ann --dry-run", "history /a/ --author ann"];
+        foreach (string command in commands)
+            (await stage.RunAsync(command)).Says(1, Unknown);
+
+        // Each run begins at an endpoint of its own choice.
+        stage.Endpoint = $"{older},{current}";
+        for (int run = 0; run < 12; run++)
+        {
+            (await stage.RunAsync(commands[0])).Says(1, "nothing is selected");
+            Assert.DoesNotContain(Unknown, (await stage.RunAsync(commands[1])).Says(0).Error, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_user_sees_the_authors_of_the_keys_that_it_may_read()
     {
         await using Stage stage = await Stage.StartAsync();

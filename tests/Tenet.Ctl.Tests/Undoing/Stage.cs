@@ -9,6 +9,7 @@ using Tenet.Hosting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Rpc;
 using Tenet.Server;
 
@@ -94,10 +95,35 @@ internal sealed class Stage(string url, IAsyncDisposable? member = null) : IAsyn
     ];
 
     /// <summary>Lets the tool call a server that passes reads and transactions on, and knows nothing of Tenet's own services.</summary>
-    public async Task RelayAsync()
+    public Task RelayAsync() => RelayAsync([]);
+
+    /// <summary>The same, but it passes changes on too, without their authors. So answers an older member that has got those revisions in a snapshot.</summary>
+    public Task RelayWithoutAuthorsAsync()
+    {
+        var changes = ClientMethod.Of(Routes.Changes);
+        return RelayAsync([new ServerStreamMethod<ChangesRequest, ChangesResponse>(changes.Path, changes.RequestCodec, changes.ResponseCodec, async (request, responses, context) =>
+        {
+            await foreach (ChangesResponse response in Client.Invoker.ServerStreamAsync(changes, request, CallOptions.None, context.Cancellation))
+            {
+                foreach (RevisionChanges revision in response.Revisions)
+                    revision.Author = null;
+                await responses.WriteAsync(response, context.Cancellation);
+            }
+        })]);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_relay?.DisposeAsync() ?? default);
+        await Client.DisposeAsync();
+        await (member?.DisposeAsync() ?? default);
+    }
+
+    private async Task RelayAsync(Method[] more)
     {
         Method[] methods =
         [
+            .. more,
             Passed(KvMethods.Txn, (_, send) => AroundTxn(send)),
             Passed(KvMethods.Range, async (request, send) =>
             {
@@ -107,13 +133,6 @@ internal sealed class Stage(string url, IAsyncDisposable? member = null) : IAsyn
         ];
         _relay = await GrpcServer.StartAsync(new() { Listeners = [new("http://127.0.0.1:0")], Methods = methods, Metrics = new MetricRegistry() });
         Endpoint = _relay.Urls[0];
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await (_relay?.DisposeAsync() ?? default);
-        await Client.DisposeAsync();
-        await (member?.DisposeAsync() ?? default);
     }
 
     private UnaryMethod<TRequest, TResponse> Passed<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, Func<TRequest, Func<Task<TResponse>>, Task<TResponse>> around)

@@ -119,7 +119,7 @@ public sealed class PrefixQuotaTests : IDisposable
         Set("/a/", bytes: 100);
         _member.Put("/a/1", "");
         Assert.Contains("This write alone needs more", Refusal(Put("/a/2", new string('x', 87))), StringComparison.Ordinal);
-        Assert.EndsWith("Delete keys there, or raise the limit with 'tenetctl quota set /a/ --bytes SIZE'", Refusal(Put("/a/2", new string('x', 86))), StringComparison.Ordinal);
+        Assert.EndsWith("Delete keys there, or have root raise the limit with 'tenetctl quota set /a/ --bytes SIZE'", Refusal(Put("/a/2", new string('x', 86))), StringComparison.Ordinal);
         _member.Delete("/a/1");
         _member.Put("/a/2", new string('x', 86));
         Assert.Equal(100, List()[0].Bytes);

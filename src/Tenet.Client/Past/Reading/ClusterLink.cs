@@ -74,25 +74,30 @@ internal sealed class ClusterLink(ICallInvoker calls, CallOptions bounded, Cance
         where T : class, IDisposable
     {
         T first = await read(this);
-        foreach (ICallInvoker member in Endpoints.Count > 1 && !isWhole(first) ? Endpoints : [])
+        if (Endpoints.Count < 2 || isWhole(first))
+            return first;
+        foreach (ICallInvoker member in Endpoints)
         {
-            T? other = null;
             try
             {
-                other = await read(new(member, bounded, cancellation) { Progress = Progress, Time = Time, Allowance = Allowance, IsSerializable = IsSerializable, ClusterId = ClusterId });
-            }
-            catch (Exception failure) when (failure is CallException or UndoException or OperationCanceledException)
-            {
-                // The first result says what it lacks. A cancellation is noticed by the next call.
-            }
+                T other = await read(At(member));
+                if (isWhole(other))
+                {
+                    first.Dispose();
+                    return other;
+                }
 
-            if (other is not null && isWhole(other))
+                other.Dispose();
+            }
+            catch (Exception failure) when (failure is CallException or UndoException)
+            {
+                // The first result says what it lacks.
+            }
+            catch
             {
                 first.Dispose();
-                return other;
+                throw;
             }
-
-            other?.Dispose();
         }
 
         return first;
@@ -106,4 +111,7 @@ internal sealed class ClusterLink(ICallInvoker calls, CallOptions bounded, Cance
         ClusterId = header.ClusterId;
         return header;
     }
+
+    private ClusterLink At(ICallInvoker member) =>
+        new(member, bounded, cancellation) { Progress = Progress, Time = Time, Allowance = Allowance, IsSerializable = IsSerializable, ClusterId = ClusterId };
 }

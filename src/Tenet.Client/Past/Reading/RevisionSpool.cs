@@ -48,7 +48,7 @@ internal sealed class RevisionSpool(int countMax, bool mayUseFile) : IDisposable
     }
 
     /// <summary>Ends a step, and keeps its revisions after this one.</summary>
-    /// <returns>The newest revision that had no room; 0 if all had.</returns>
+    /// <returns>The newest revision that was dropped for the limit; 0 if none was.</returns>
     public long EndStep(long after)
     {
         Close();

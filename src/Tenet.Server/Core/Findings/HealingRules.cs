@@ -56,7 +56,7 @@ internal sealed class HealingRules(MemberOptions options, IEngineView state, IHe
 
     private Finding WasDamaged() => Finding.Of(
         "data-was-damaged", Levels.Warning, "Data was damaged",
-        "The member has set damaged data aside. Its disk may be failing.",
-        "Check the disk. Then delete `member.damaged-*` in the data directory, and restart the member.",
+        "The member has set its earlier data aside, because that was damaged or did not fit the cluster. Its log says which.",
+        "If the data was damaged, check the disk. Then delete `member.damaged-*` in the data directory, and restart the member.",
         options.Name);
 }

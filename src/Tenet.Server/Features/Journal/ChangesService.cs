@@ -13,7 +13,7 @@ namespace Tenet.Server.Features.Journal;
 
 /// <summary>tenetpb.History/Changes: admits the call, and fixes its keys and its last revision.</summary>
 internal sealed class ChangesService(
-    LocalMember member, MemberData data, RevisionTimes? recorded, Func<TimeSpan, PeerRecords> peers, MemberRequests requests, ArchiveRelay archive)
+    LocalMember member, MemberData data, OwnRecords? recorded, Func<TimeSpan, PeerRecords> peers, MemberRequests requests, ArchiveRelay archive)
 {
     /// <summary>One page is being sent and has its encoding, one waits, and a restore fills the next.</summary>
     private const int PagesAtOnce = 4;
@@ -34,8 +34,8 @@ internal sealed class ChangesService(
 
         bool isRestricted = users.CheckRead(who, request.Key.Span, request.RangeEnd.Span) is not null;
         Func<ReadOnlySpan<byte>, bool>? isVisible = isRestricted ? key => users.CheckRead(who, key, []) is null : null;
-        await using ArchivedRecords archived = new(archive, () => new(new(request) { ValuesUntilRevision = 0 }, isVisible), () => recorded!.LastUnrecorded(until), who, context);
-        ChangeStamps? stamps = recorded is null ? null : new(recorded, peers(member.Options.RequestTimeout), archived, context.Cancellation);
+        await using ArchivedRecords archived = new(archive, () => new(new(request) { ValuesUntilRevision = 0 }, isVisible), () => recorded!.Times.LastUnrecorded(until), who, context);
+        ChangeStamps? stamps = recorded is null ? null : new(recorded.Times, peers(member.Options.RequestTimeout), archived, context.Cancellation);
         ChangesCall call = new(member, data, requests, archive, responses, context) { Who = who, Scan = new(request, isVisible), Stamps = stamps, Until = until };
         long after = await call.RunAsync(request.AfterRevision, request.IsLiveOnly);
         await call.SendAsync(new ChangesResponse { IsComplete = true, AfterRevision = after, IsRestricted = isRestricted, Lack = stamps?.Lack ?? "" });
@@ -46,9 +46,8 @@ internal sealed class ChangesService(
         long current = data.Store.CurrentRevision;
         if (Math.Max(request.AfterRevision, request.UntilRevision) > current)
             throw EtcdErrors.FutureRevision.ToException();
-
-        // Readers see a revision just before its author is recorded.
-        await requests.WaitAsync(requests.Applied.WaitAsync(recorded?.Entries.Begun ?? 0), context);
+        if (recorded is not null)
+            await recorded.WhenRecordedAsync(context.Cancellation);
         return request.UntilRevision == 0 ? current : request.UntilRevision;
     }
 }

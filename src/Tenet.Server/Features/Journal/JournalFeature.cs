@@ -17,7 +17,7 @@ internal static class JournalFeature
         PeerRecords Peers(TimeSpan timeout) => new(core.Local, core.State, core.Environment, core.Data.Members, timeout);
         OwnRecords? own = times is null ? null : new(core.Local, core.Data, times, core.Requests);
         TimesService moments = new(core.Local, core.Data, own, Peers, core.Requests);
-        ChangesService changes = new(core.Local, core.Data, times, Peers, core.Requests, new ArchiveRelay(core.Local, core.Requests, archive));
+        ChangesService changes = new(core.Local, core.Data, own, Peers, core.Requests, new ArchiveRelay(core.Local, core.Requests, archive));
         core.Hooks.TellPastAsync = own is null ? null : own.TellAsync;
         core.Methods.Unary(Routes.RevisionAt, moments.RevisionAt);
         core.Methods.Unary(Routes.TimesOf, moments.TimesOf);

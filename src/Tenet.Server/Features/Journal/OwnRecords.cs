@@ -53,8 +53,8 @@ internal sealed class OwnRecords(LocalMember member, MemberData data, RevisionTi
         return (refusal is null ? Timed(revision, 0, DateTimeOffset.FromUnixTimeSeconds(second), isExact: false) : null, refusal);
     }
 
-    private static TimedState Timed(long revision, ulong entry, DateTimeOffset time, bool isExact) => new(new() { Revision = revision, Entry = entry, UnixNanos = UnixNanos.Of(time) }, isExact);
-
     /// <summary>Readers see a revision just before its author is recorded.</summary>
-    private Task WhenRecordedAsync(CancellationToken cancellation) => requests.WaitAsync(requests.Applied.WaitAsync(times.Entries.Begun), cancellation);
+    public Task WhenRecordedAsync(CancellationToken cancellation) => requests.WaitAsync(requests.Applied.WaitAsync(times.Entries.Begun), cancellation);
+
+    private static TimedState Timed(long revision, ulong entry, DateTimeOffset time, bool isExact) => new(new() { Revision = revision, Entry = entry, UnixNanos = UnixNanos.Of(time) }, isExact);
 }

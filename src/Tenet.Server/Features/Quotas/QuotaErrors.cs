@@ -16,15 +16,15 @@ internal static class QuotaErrors
 
     /// <summary>Nothing was written. Deletions go on, also those of <c>kubectl delete</c>, and existing keys may grow a little.</summary>
     public static EtcdError PrefixFull(string prefix, string limit, string arguments) =>
-        new(StatusCode.ResourceExhausted, $"prefix quota exceeded: '{prefix}' may have {limit}. Delete keys there, or raise the limit with 'tenetctl quota set {arguments}'");
+        new(StatusCode.ResourceExhausted, $"prefix quota exceeded: '{prefix}' may have {limit}. Delete keys there, or have root raise the limit with 'tenetctl quota set {arguments}'");
 
     /// <summary>Nothing was written. The existing keys have used up the reserve of a full prefix. What a deletion or a smaller value frees can be used again.</summary>
     public static EtcdError PrefixReserveUsedUp(string prefix, string limit, string arguments) =>
-        new(StatusCode.ResourceExhausted, $"prefix quota exceeded: '{prefix}' may have {limit}. Delete keys there, make them smaller, or raise the limit with 'tenetctl quota set {arguments}'");
+        new(StatusCode.ResourceExhausted, $"prefix quota exceeded: '{prefix}' may have {limit}. Delete keys there, make them smaller, or have root raise the limit with 'tenetctl quota set {arguments}'");
 
     /// <summary>Nothing was written. The write would not fit into the empty prefix either.</summary>
     public static EtcdError PrefixTooSmall(string prefix, string limit, string arguments) =>
-        new(StatusCode.ResourceExhausted, $"prefix quota exceeded: '{prefix}' may have {limit}. This write alone needs more: write less, or raise the limit with 'tenetctl quota set {arguments}'");
+        new(StatusCode.ResourceExhausted, $"prefix quota exceeded: '{prefix}' may have {limit}. This write alone needs more: write less, or have root raise the limit with 'tenetctl quota set {arguments}'");
 
     /// <summary>etcd or an older version has run on this member's data, or has sent it a database. The next change through another member brings it up to date.</summary>
     public static EtcdError RecordMissed(string member) =>

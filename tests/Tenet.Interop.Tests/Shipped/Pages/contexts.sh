@@ -13,3 +13,8 @@ cp me/tls.key me.key
 page 'Contexts' >out
 says $'is prod\n/app/cluster\nis staging' cat out
 says prod tenetctl context current
+# A named context that does not have the endpoint must not give way to the machine's root.
+TENET_DIR=$PWD/prod tenetctl --endpoints https://10.0.0.1:2479 put /secret kept
+TENET_DIR=$PWD/prod tenetctl --context staging --endpoints https://10.0.0.1:2479 --command-timeout 2s put /secret lost 2>refusal || true
+says 'the context staging is not used' cat refusal
+TENET_DIR=$PWD/prod says kept tenetctl --context local get /secret
