@@ -132,9 +132,9 @@ internal sealed class WriterSearch : IAsyncDisposable
         if (writers.Length < 2)
             return writers;
         using CancellationTokenSource timer = _link.After(GracePeriod);
-        using CancellationTokenSource impatient = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token, timer.Token);
+        using CancellationTokenSource limited = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token, timer.Token);
         StatusResponse?[] views = await Task.WhenAll(
-            writers.Select(writer => TryCallAsync(_members[writer.Endpoint], MaintenanceMethods.Status, new StatusRequest(), impatient.Token))).ConfigureAwait(false);
+            writers.Select(writer => TryCallAsync(_members[writer.Endpoint], MaintenanceMethods.Status, new StatusRequest(), limited.Token))).ConfigureAwait(false);
         // A former leader may still believe that it leads.
         ulong? leader = views.Where(static view => view is { Leader: not 0 }).MaxBy(static view => view!.RaftTerm)?.Leader;
         return [.. writers.OrderByDescending(writer => writer.MemberId == leader)];

@@ -11,7 +11,7 @@ namespace Tenet.Client.Space;
 internal sealed class OwnCalls(ClientInvoker invoker, CallOptions bounded)
 {
     /// <summary>The options of the calls themselves, if those may take longer.</summary>
-    public CallOptions? Patient { get; init; }
+    public CallOptions? WorkOptions { get; init; }
 
     /// <exception cref="UnsupportedException">No endpoint that answers has the call.</exception>
     public async Task<TResponse> CallAsync<TRequest, TResponse>(Route<TRequest, TResponse> route, TRequest request, CancellationToken cancellation)
@@ -20,7 +20,7 @@ internal sealed class OwnCalls(ClientInvoker invoker, CallOptions bounded)
     {
         try
         {
-            return await invoker.UnaryAsync(ClientMethod.Of(route), request, Patient ?? bounded, cancellation).ConfigureAwait(false);
+            return await invoker.UnaryAsync(ClientMethod.Of(route), request, WorkOptions ?? bounded, cancellation).ConfigureAwait(false);
         }
         catch (UnsupportedException) when (invoker.Pool.Count > 1)
         {
@@ -44,7 +44,7 @@ internal sealed class OwnCalls(ClientInvoker invoker, CallOptions bounded)
         try
         {
             await member.UnaryAsync(ClusterMethods.MemberList, new(), bounded, cancellation).ConfigureAwait(false);
-            return (true, await member.UnaryAsync(ClientMethod.Of(route), request, Patient ?? bounded, cancellation).ConfigureAwait(false));
+            return (true, await member.UnaryAsync(ClientMethod.Of(route), request, WorkOptions ?? bounded, cancellation).ConfigureAwait(false));
         }
         catch (CallException failure) when (failure is UnavailableException or UnsupportedException)
         {

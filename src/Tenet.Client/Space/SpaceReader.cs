@@ -30,7 +30,7 @@ internal sealed record SpaceCount(SpaceResponse Space, StatusResponse? Status, b
 /// <param name="cancellation">Ends all work.</param>
 internal sealed class SpaceReader(ClientInvoker invoker, CallOptions bounded, CallOptions counting, CancellationToken cancellation)
 {
-    private readonly OwnCalls _calls = new(invoker, bounded) { Patient = counting };
+    private readonly OwnCalls _calls = new(invoker, bounded) { WorkOptions = counting };
 
     /// <summary>A member may have to read gigabytes from its disk.</summary>
     public static CallOptions Counting { get; } = new() { Timeout = TimeSpan.FromMinutes(5) };
