@@ -95,13 +95,13 @@ internal sealed class Stage(string url, IAsyncDisposable? member = null) : IAsyn
     ];
 
     /// <summary>Lets the tool call a server that passes reads and transactions on, and knows nothing of Tenet's own services.</summary>
-    public Task RelayAsync() => RelayAsync([]);
+    public Task RelayAsync() => StartRelayAsync([]);
 
     /// <summary>The same, but it passes changes on too, without their authors. So answers an older member that has got those revisions in a snapshot.</summary>
     public Task RelayWithoutAuthorsAsync()
     {
         var changes = ClientMethod.Of(Routes.Changes);
-        return RelayAsync([new ServerStreamMethod<ChangesRequest, ChangesResponse>(changes.Path, changes.RequestCodec, changes.ResponseCodec, async (request, responses, context) =>
+        return StartRelayAsync([new ServerStreamMethod<ChangesRequest, ChangesResponse>(changes.Path, changes.RequestCodec, changes.ResponseCodec, async (request, responses, context) =>
         {
             await foreach (ChangesResponse response in Client.Invoker.ServerStreamAsync(changes, request, CallOptions.None, context.Cancellation))
             {
@@ -119,7 +119,7 @@ internal sealed class Stage(string url, IAsyncDisposable? member = null) : IAsyn
         await (member?.DisposeAsync() ?? default);
     }
 
-    private async Task RelayAsync(Method[] more)
+    private async Task StartRelayAsync(Method[] more)
     {
         Method[] methods =
         [
