@@ -204,6 +204,20 @@ public sealed class SimFileSystemTests : FileSystemContract
     }
 
     [Fact]
+    public void A_crash_takes_no_space_for_the_hole_at_the_end_of_a_file()
+    {
+        using IFile file = Create("a", "data");
+        file.SetLength(5_000);
+        file.Sync();
+        _files.SyncDirectory("/data");
+
+        SimFileSystem after = _files.Crash(new SeededRandom(1));
+
+        using IFile found = after.Open("/data/a", FileOpenMode.Existing, FileAccess.Read);
+        Assert.Equal((5_000, 4), (found.Length, after.OccupiedBytes));
+    }
+
+    [Fact]
     public void A_failed_sync_loses_what_it_should_have_saved_even_if_a_later_one_succeeds()
     {
         using IFile file = Create("a", "old");

@@ -216,7 +216,9 @@ internal sealed class SimFileNode : SimNode
                 _durableBytes = [.. image],
                 _length = length,
                 _durableLength = length,
-                _reservedBytes = length,
+
+                // A hole at the end stays a hole. Otherwise a crash could leave more on the disk than fits.
+                _reservedBytes = length > _length ? length : Math.Min(length, _reservedBytes),
             };
         }
     }
