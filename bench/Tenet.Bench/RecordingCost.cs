@@ -66,7 +66,7 @@ internal static class RecordingCost
         {
             PutRequest put = new() { Key = ByteString.CopyFromUtf8(Requests.Key(0)), Value = ByteString.CopyFrom(Requests.RandomValue(0).Span) };
             InternalRaftRequest request = new() { Put = put, Header = new RequestHeader { ID = 1, Username = user } };
-            return new Put(request, Admission.Encode(request, int.MaxValue, noted)!, noted);
+            return new Put(request, Admission.Encode(request, int.MaxValue, noted).ToArray(), noted);
         }
     }
 }

@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 using Tenet.Raft.Log;
 
 namespace Tenet.Raft;
@@ -10,8 +11,8 @@ namespace Tenet.Raft;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryStorage : IRaftStorage
 {
-    /// <summary>The bytes that one compaction moves into slabs, which keeps it short.</summary>
-    private const int MovedBytesMax = 2 << 20;
+    /// <summary>The bytes that one call moves into slabs, which keeps it short.</summary>
+    private const int MovedBytesMax = 4 << 20;
 
     // The term of the last compacted entry is kept, because an append may name it as its previous entry.
     private ulong _termBefore;
@@ -127,17 +128,14 @@ public sealed class MemoryStorage : IRaftStorage
         _termBefore = _entries[index].Term;
         _entries.DropBefore(index + 1);
         _slabs.Release(index);
-        MoveApplied();
         return true;
     }
 
-    private static bool FitsSlab(in Entry entry) => entry.Data.Length is > 0 and <= EntrySlabs.EntryBytesMax;
-
-    /// <summary>Moves the entries that the snapshot covers. Only a slow follower needs them again.</summary>
-    private void MoveApplied()
+    /// <summary>Moves the data of applied entries into slabs, so that their own arrays die young. Only a slow follower needs them again.</summary>
+    internal void MoveApplied(ulong applied)
     {
         _movedIndex = Math.Max(_movedIndex, FirstIndex - 1);
-        ulong last = Math.Min(_snapshot.Index, LastIndex);
+        ulong last = Math.Min(applied, LastIndex);
         for (int moved = 0; _movedIndex < last && moved < MovedBytesMax; _movedIndex++)
         {
             Entry entry = _entries[_movedIndex + 1];
@@ -147,4 +145,6 @@ public sealed class MemoryStorage : IRaftStorage
             moved += entry.Data.Length;
         }
     }
+
+    private static bool FitsSlab(in Entry entry) => entry.Data.Length is > 0 and <= SlabPool.ItemBytesMax;
 }

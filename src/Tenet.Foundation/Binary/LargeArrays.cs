@@ -32,11 +32,17 @@ internal static class LargeArrays
         return Create(length, static length => new byte[length]);
     }
 
+    /// <summary>Allocates an array that may hold old bytes. The caller must write each byte before anybody reads it.</summary>
+    public static byte[] AllocateDirty(int length)
+    {
+        KeepReserveBeside(length);
+        return Create(length, static length => GC.AllocateUninitializedArray<byte>(length));
+    }
+
     /// <summary>Copies bytes into an array of their own.</summary>
     public static byte[] Copy(ReadOnlySpan<byte> bytes)
     {
-        KeepReserveBeside(bytes.Length);
-        byte[] copy = Create(bytes.Length, static length => GC.AllocateUninitializedArray<byte>(length));
+        byte[] copy = AllocateDirty(bytes.Length);
         bytes.CopyTo(copy);
         return copy;
     }

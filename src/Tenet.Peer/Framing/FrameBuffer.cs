@@ -6,10 +6,12 @@ namespace Tenet.Peer.Framing;
 /// <summary>A reusable buffer of frames that wait to be written. Not thread-safe.</summary>
 internal sealed class FrameBuffer
 {
-    /// <summary>The maximum size in bytes that is kept after a large batch.</summary>
-    private const int KeptBytes = 256 * 1024;
+    /// <summary>The maximum size in bytes that is kept after a large batch. It holds the largest message of ordinary entries.</summary>
+    private const int KeptBytes = 2 * 1024 * 1024;
 
-    private byte[] _bytes = new byte[16 * 1024];
+    private const int FirstBytes = 16 * 1024;
+
+    private byte[] _bytes = new byte[FirstBytes];
 
     /// <summary>The number of bytes in the buffer.</summary>
     public int Length { get; private set; }
@@ -38,7 +40,7 @@ internal sealed class FrameBuffer
     {
         Length = 0;
         if (_bytes.Length > KeptBytes)
-            _bytes = LargeArrays.Allocate(KeptBytes);
+            _bytes = new byte[FirstBytes];
     }
 }
 

@@ -4,19 +4,15 @@ using Tenet.Foundation.Binary;
 namespace Tenet.Peer.Framing;
 
 /// <summary>
-/// Reads frames from a stream. Returned memory stays valid, because no part of a block is written twice. Messages keep slices of it, so
-/// entries are passed from the socket to the log without another copy. Memory grows with the data that arrives, not with the lengths that
-/// are announced.
+/// Reads frames from a stream. Each gets an array of its own, so an entry that is kept keeps no other alive. Memory grows with the data that
+/// arrives, not with the lengths that are announced.
 /// </summary>
 internal sealed class FrameSource(Stream stream)
 {
     /// <summary>Below the size at which the runtime puts arrays on the large object heap.</summary>
     private const int BlockBytes = 64 * 1024;
 
-    /// <summary>The minimum free space in a block for another read from the socket.</summary>
-    private const int RestBytesMin = 2 * 1024;
-
-    private byte[] _block = new byte[BlockBytes];
+    private readonly byte[] _block = new byte[BlockBytes];
     private int _start;
     private int _end;
 
@@ -30,19 +26,19 @@ internal sealed class FrameSource(Stream stream)
     public ValueTask<bool> HasMoreAsync(CancellationToken cancellation) =>
         _end > _start ? ValueTask.FromResult(true) : FillAsync(1, cancellation);
 
-    /// <summary>Gets the next bytes.</summary>
+    /// <summary>Gets the next bytes, in memory that never changes.</summary>
     /// <exception cref="EndOfStreamException">The stream ends before.</exception>
     public ValueTask<ReadOnlyMemory<byte>> ReadBytesAsync(int count, CancellationToken cancellation) =>
-        _end - _start >= count ? ValueTask.FromResult(Take(count)) : TakeSlowlyAsync(count, cancellation);
+        _end - _start >= count ? new(LargeArrays.Copy(Take(count).Span)) : ReadLongAsync(count, cancellation);
 
     /// <summary>Gets the next byte.</summary>
     /// <exception cref="EndOfStreamException">The stream ends before.</exception>
-    public async ValueTask<byte> ReadByteAsync(CancellationToken cancellation) => (await ReadBytesAsync(1, cancellation)).Span[0];
+    public async ValueTask<byte> ReadByteAsync(CancellationToken cancellation) => (await TakeAsync(1, cancellation)).Span[0];
 
     /// <summary>Gets the next eight bytes as a big-endian number.</summary>
     /// <exception cref="EndOfStreamException">The stream ends before.</exception>
     public async ValueTask<ulong> ReadNumberAsync(CancellationToken cancellation) =>
-        BinaryPrimitives.ReadUInt64BigEndian((await ReadBytesAsync(sizeof(ulong), cancellation)).Span);
+        BinaryPrimitives.ReadUInt64BigEndian((await TakeAsync(sizeof(ulong), cancellation)).Span);
 
     /// <summary>Gets the next eight bytes as a length.</summary>
     /// <exception cref="FrameException">The length is larger than <paramref name="max"/>.</exception>
@@ -69,6 +65,8 @@ internal sealed class FrameSource(Stream stream)
         return waiting.Length;
     }
 
+    private static EndOfStreamException UnexpectedEnd() => new("unexpected EOF");
+
     private ReadOnlyMemory<byte> Take(int count)
     {
         ReadOnlyMemory<byte> taken = _block.AsMemory(_start, count);
@@ -76,20 +74,32 @@ internal sealed class FrameSource(Stream stream)
         return taken;
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> TakeSlowlyAsync(int count, CancellationToken cancellation)
+    /// <summary>Gets a few bytes, which are valid until the next read.</summary>
+    private async ValueTask<ReadOnlyMemory<byte>> TakeAsync(int count, CancellationToken cancellation) =>
+        _end - _start >= count || await FillAsync(count, cancellation) ? Take(count) : throw UnexpectedEnd();
+
+    /// <summary>Reads the rest of a frame directly into its array.</summary>
+    private async ValueTask<ReadOnlyMemory<byte>> ReadLongAsync(int count, CancellationToken cancellation)
     {
-        if (!await FillAsync(count, cancellation))
-            throw new EndOfStreamException("unexpected EOF");
-        return Take(count);
+        byte[] frame = LargeArrays.AllocateDirty(Math.Min(count, BlockBytes));
+        for (int filled = 0; filled < count;)
+        {
+            if (filled == frame.Length)
+                LargeArrays.Grow(ref frame, (int)Math.Min(count, 2L * filled));
+            int read = await ReadAsync(frame.AsMemory(filled), cancellation);
+            filled += read > 0 ? read : throw UnexpectedEnd();
+        }
+
+        return frame;
     }
 
-    /// <summary>Reads until this number of bytes is available; false if the stream ends before.</summary>
+    /// <summary>Reads until a few bytes are available; false if the stream ends before.</summary>
     private async ValueTask<bool> FillAsync(int count, CancellationToken cancellation)
     {
-        while (_end - _start < count)
+        _block.AsSpan(_start.._end).CopyTo(_block);
+        (_start, _end) = (0, _end - _start);
+        while (_end < count)
         {
-            if (_block.Length - _end < Math.Min(RestBytesMin, count - (_end - _start)) || _end == _block.Length)
-                Renew(count);
             int read = await stream.ReadAsync(_block.AsMemory(_end), cancellation);
             if (read == 0)
                 return false;
@@ -98,17 +108,5 @@ internal sealed class FrameSource(Stream stream)
         }
 
         return true;
-    }
-
-    /// <summary>
-    /// Continues in a new block that starts with the remaining bytes. It is twice as large as they are if a large frame is being received.
-    /// </summary>
-    private void Renew(int count)
-    {
-        int left = _end - _start;
-        long size = Math.Max(BlockBytes, Math.Min(count, Math.Max(left * 2L, BlockBytes)));
-        byte[] next = LargeArrays.Allocate((int)size);
-        _block.AsSpan(_start, left).CopyTo(next);
-        (_block, _start, _end) = (next, 0, left);
     }
 }

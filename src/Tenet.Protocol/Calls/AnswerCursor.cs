@@ -10,6 +10,7 @@ namespace Tenet.Protocol.Calls;
 internal abstract class AnswerCursor : IDisposable
 {
     private const int DrainedPieceBytes = 256 * 1024;
+    private const int FirstBufferBytesMax = 64 * 1024;
 
     /// <summary>Encoders ask for a little more space than they use, which must not make a full buffer grow.</summary>
     private const int SlackBytes = 64;
@@ -51,6 +52,8 @@ internal abstract class AnswerCursor : IDisposable
         await account.ReserveAsync(reserved, cancellation).ConfigureAwait(true);
         try
         {
+            // The buffer gets its size at once, and does not grow in small steps.
+            _ = output.GetSpan((int)Math.Min(prefix.Length + Math.Min(bytes, Length), FirstBufferBytesMax));
             if (!prefix.IsEmpty)
                 output.Write(prefix.Span);
             return await WriteNextAsync(output, bytes, cancellation).ConfigureAwait(true);

@@ -96,7 +96,7 @@ public static class MessageParsing
     /// True for exceptions of the generated code that mean malformed input: it adds a length to its position without checking for overflow,
     /// so a length of nearly 2 GiB reads beyond its buffer.
     /// </summary>
-    private static bool IsOutOfBounds(Exception failure) => failure is IndexOutOfRangeException or ArgumentException or OverflowException;
+    internal static bool IsOutOfBounds(Exception failure) => failure is IndexOutOfRangeException or ArgumentException or OverflowException;
 
     /// <summary>Creates the exception by parsing a truncated field, because only the library can create it.</summary>
     private static InvalidProtocolBufferException Truncated<T>(MessageParser<T> parser)

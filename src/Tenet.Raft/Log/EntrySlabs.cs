@@ -2,23 +2,17 @@ using Tenet.Foundation.Binary;
 
 namespace Tenet.Raft.Log;
 
-/// <summary>
-/// Reusable memory for the data of applied entries, which are kept for some seconds for slow followers. As arrays of their own they would live just long
-/// enough to be copied twice by the garbage collector, and would then leave holes in its oldest generation.
-/// </summary>
+/// <summary>Reusable memory for the data of applied entries, which are kept for some seconds for slow followers.</summary>
 /// <remarks>A slab is overwritten after its entries are released, so what <see cref="Copy"/> returns must never leave the storage.</remarks>
 internal sealed class EntrySlabs
 {
-    /// <summary>Larger entries would waste too much at the end of a slab.</summary>
-    public const int EntryBytesMax = 16 * 1024;
+    /// <summary>The log is cut in steps. Spare slabs bridge one step, and may take one part in so many of those in use.</summary>
+    private const int SpareShare = 4;
 
-    /// <summary>Above the size from which the runtime does not move an array.</summary>
-    private const int SlabBytes = 128 * 1024;
+    private const int SpareMin = 2;
 
-    private const int SpareMax = 4;
-
-    private readonly Queue<(byte[] Bytes, ulong LastIndex)> _full = new();
-    private readonly Stack<byte[]> _spare = new();
+    private readonly Queue<(ArraySegment<byte> Used, ulong LastIndex)> _full = new();
+    private readonly SlabPool _pool = new();
     private byte[] _current = [];
     private int _used;
     private ulong _lastIndex;
@@ -38,19 +32,18 @@ internal sealed class EntrySlabs
     /// <summary>The entries up to and including this index are gone.</summary>
     public void Release(ulong index)
     {
-        while (_full.TryPeek(out (byte[] Bytes, ulong LastIndex) oldest) && oldest.LastIndex <= index)
+        while (_full.TryPeek(out (ArraySegment<byte> Used, ulong LastIndex) oldest) && oldest.LastIndex <= index)
         {
             _full.Dequeue();
-            if (_spare.Count < SpareMax)
-                _spare.Push(oldest.Bytes);
+            _pool.Return(oldest.Used, (long)SlabPool.SlabBytes * Math.Max(SpareMin, _full.Count / SpareShare));
         }
     }
 
     private void BeginSlab()
     {
-        byte[] next = _spare.Count > 0 ? _spare.Pop() : LargeArrays.Allocate(SlabBytes);
+        byte[] next = _pool.Rent();
         if (_used > 0)
-            _full.Enqueue((_current, _lastIndex));
+            _full.Enqueue((new ArraySegment<byte>(_current, 0, _used), _lastIndex));
         (_current, _used) = (next, 0);
     }
 }

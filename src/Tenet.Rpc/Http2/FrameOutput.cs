@@ -83,7 +83,8 @@ internal sealed class FrameOutput(CallAccount account)
     /// <summary>The smallest buffers count as a part of the connection.</summary>
     private static int ChargeOf(byte[] buffer) => buffer.Length > 4 * BytesMin ? buffer.Length : 0;
 
-    private void Reserve(int bytes)
+    /// <summary>Makes space for more bytes.</summary>
+    public void Reserve(int bytes)
     {
         if (_buffer.Length - Length >= bytes)
             return;

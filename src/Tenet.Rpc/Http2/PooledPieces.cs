@@ -1,4 +1,5 @@
 using System.Buffers;
+using Tenet.Foundation.Binary;
 using Tenet.Protocol.Calls;
 
 namespace Tenet.Rpc.Http2;
@@ -92,9 +93,16 @@ internal sealed class PooledPieces : IRentedArrayWriter
         Use(target.Length);
     }
 
-    /// <summary>Appends the bytes of another queue, and empties that queue.</summary>
+    /// <summary>Appends the bytes of another queue, and empties that queue. Its pieces are kept if they are well filled.</summary>
     public void TakeOver(PooledPieces other)
     {
+        if (other._start == 0 && other.Length > PieceBytesMin && 2 * other.Length >= other.Capacity)
+        {
+            for (Piece? moved = other._first; moved is not null; moved = (Piece?)moved.Next)
+                AddRented(moved.Array, moved == other._last ? other._end : moved.Memory.Length);
+            other._first = null;
+        }
+
         foreach (ReadOnlyMemory<byte> piece in other.Read())
             Write(piece.Span);
         other.Clear();
@@ -171,7 +179,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
 
         public void Return()
         {
-            ArrayPool<byte>.Shared.Return(Array);
+            ReusedBuffers.Return(Array);
             Array = [];
             Memory = default;
             Next = null;

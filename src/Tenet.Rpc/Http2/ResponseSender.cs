@@ -8,7 +8,7 @@ namespace Tenet.Rpc.Http2;
 /// </summary>
 internal sealed class ResponseSender(Http2Connection connection)
 {
-    /// <summary>The number of bytes of long responses that are sent in one write.</summary>
+    /// <summary>The number of bytes of long responses that are sent in one write. With trailers and TLS, they fit into a buffer of 64 KiB.</summary>
     private const int WriteBytes = 62 * 1024;
 
     private readonly FrameOutput _output = connection.Output;
@@ -152,11 +152,13 @@ internal sealed class ResponseSender(Http2Connection connection)
     /// <summary>Adds frames of waiting data to the output, one of each stream in turn. Holds the lock.</summary>
     public void FillOutput()
     {
-        while (_output.Length < WriteBytes - Frame.LengthMax && _window > 0 && _ready.First?.Value is { } stream)
+        while (_output.Length < WriteBytes && _window > 0 && _ready.First?.Value is { } stream)
         {
             _ready.RemoveFirst();
             PooledPieces waiting = stream.Waiting!;
-            int count = (int)Math.Min(Math.Min(waiting.Length, Frame.LengthMax), Math.Min(_window, stream.SendWindow));
+            int sendable = (int)Math.Min(Math.Min(waiting.Length, WriteBytes - _output.Length), Math.Min(_window, stream.SendWindow));
+            _output.Reserve(sendable);
+            int count = Math.Min(sendable, Frame.LengthMax);
             Invariant.That(count > 0, $"stream {stream.Id} is ready with {waiting.Length} bytes and a window of {stream.SendWindow}");
             stream.TakeWaiting(PutData(stream, count));
             connection.Options.Pings?.Answered();

@@ -1,5 +1,6 @@
 using Tenet.Protocol.Calls;
 using Tenet.Server.Services;
+using Tenet.State.Apply;
 using Tenet.State.Mvcc;
 using Tenet.State.Watch;
 
@@ -12,9 +13,9 @@ internal static class CoreMethods
     {
         methods.Keys(Routes.Range, core.Kv.AnswerAsync, RangeResultCodec.Instance, WholeAnswers.WholeAsync);
         methods.Stream(Routes.RangeStream, core.Kv.RangeStream, RangeChunkCodec.Instance);
-        methods.Keys(Routes.Put, core.Kv.AnswerAsync);
+        methods.Keys(Routes.Put, core.Kv.AnswerAsync, ReceivedWrites.Puts);
         methods.Keys(Routes.DeleteRange, core.Kv.AnswerAsync);
-        methods.Keys(Routes.Txn, core.Kv.AnswerAsync);
+        methods.Keys(Routes.Txn, core.Kv.AnswerAsync, ReceivedWrites.Transactions);
         methods.Unary(Routes.Compact, core.Kv.CompactAsync);
 
         methods.Duplex(Routes.Watch, core.Watch.Watch, WatchReplyCodec.Instance);

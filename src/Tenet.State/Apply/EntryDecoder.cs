@@ -59,6 +59,10 @@ public static class EntryDecoder
     internal static InternalRaftRequest? DecodeWithRetry(ReadOnlyMemory<byte> data, ulong index) =>
         LargeArrays.Create((data, index), static entry => Decode(entry.data.Span, entry.index));
 
+    /// <summary><see cref="DecodeWithRetry"/> for data that never changes. The values of usual writes refer to it.</summary>
+    internal static InternalRaftRequest? DecodeInPlace(ReadOnlyMemory<byte> data, ulong index) =>
+        PutEntry.Read(data) ?? LargeArrays.Create(data, WriteEntry.Read) ?? DecodeWithRetry(data, index);
+
     /// <summary>True if an entry is a v2 request, alone or inside a replicated request. Members from 3.7 on cannot read it.</summary>
     public static bool IsVersion2(ReadOnlySpan<byte> data) => TryFindMethodField(data, out _);
 

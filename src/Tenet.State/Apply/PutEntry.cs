@@ -33,7 +33,7 @@ public static class PutEntry
         long size = SizeOf(PutTag, putLength) + SizeOf(HeaderTag, headerLength);
         if (size > bytesMax)
             return null;
-        byte[] data = LargeArrays.Allocate((int)size + noteBytes);
+        byte[] data = LargeArrays.AllocateDirty((int)size + noteBytes);
         int at = Write(data, 0, PutTag, put, putLength);
         Write(data, at, HeaderTag, header, headerLength);
         return data;

@@ -84,7 +84,7 @@ public sealed partial class Backend
             CommittedState previous = _committed;
             _committed = next;
             _database = database;
-            _open = new WriteBatch();
+            _open = NewBatch(before: null);
             _records = null;
 
             // A later commit of the sealed batch does nothing.

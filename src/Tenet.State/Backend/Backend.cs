@@ -30,7 +30,7 @@ public sealed partial class Backend : IDisposable
     private readonly Lock _gate = new();
     private BoltDatabase _database;
     private CommittedState _committed;
-    private WriteBatch _open = new();
+    private WriteBatch _open;
     private SealedBatch? _sealed;
     private Exception? _failure;
     private EntryId _lastApplied;
@@ -46,6 +46,7 @@ public sealed partial class Backend : IDisposable
         _path = path;
         _options = options;
         BatchBytes = options.BatchBytes;
+        _open = NewBatch(before: null);
         _database = database;
         _committed = new CommittedState(database);
         _lastApplied = ReadLastApplied(_committed);
@@ -191,7 +192,7 @@ public sealed partial class Backend : IDisposable
             if (_sealed != null || (_open.Operations == 0 && !(force && ConsistentIndex != CommittedIndex)))
                 return null;
             _sealed = new SealedBatch(_open.View(), _open.Operations, _lastApplied) { HistoryBytes = _open.HistoryBytes, InUseBefore = SizeInUse };
-            _open = new WriteBatch(expected: _sealed.View.LogCount);
+            _open = NewBatch(before: _sealed);
             return _sealed;
         }
     }
@@ -420,6 +421,7 @@ public sealed partial class Backend : IDisposable
             }
         }
 
+        committed?.View.Memory?.Release();
         previous.Release();
     }
 

@@ -27,6 +27,8 @@ public sealed class BackendRead : IDisposable
         _committed = committed;
         _sealed = sealedView;
         _open = open;
+        sealedView.Memory?.Acquire();
+        open.Memory?.Acquire();
     }
 
     /// <summary>What bucket <c>key</c> must contain in this view.</summary>
@@ -131,6 +133,8 @@ public sealed class BackendRead : IDisposable
         if (_disposed)
             return;
         _disposed = true;
+        _sealed.Memory?.Release();
+        _open.Memory?.Release();
         _committed.Release();
     }
 

@@ -17,6 +17,9 @@ internal readonly struct BatchView(
 
     public static BatchView Empty => new([], 0, [], NoOthers);
 
+    /// <summary>The records may be read only with a reference to this. Null if there are none.</summary>
+    public BatchMemory? Memory { get; init; }
+
     public ReadOnlySpan<LogRecord> Log => log.AsSpan(0, logCount);
 
     public StoredRevision[] Deleted => deleted;

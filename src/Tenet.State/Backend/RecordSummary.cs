@@ -24,8 +24,9 @@ internal readonly ref struct RecordSummary
     /// <summary>The CRC-32C of those bytes.</summary>
     public uint Checksum { get; init; }
 
+    /// <summary>Summarizes a record. Its checksum is computed unless it is given.</summary>
     /// <exception cref="CorruptionException">The bytes are no record of the history.</exception>
-    public static RecordSummary Of(scoped ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> value, string path)
+    public static RecordSummary Of(scoped ReadOnlySpan<byte> storedKey, ReadOnlySpan<byte> value, string path, uint? checksum = null)
     {
         if (!Mvcc.Revision.TryRead(storedKey, out Revision revision, out bool tombstone) || revision.Sub > int.MaxValue)
             throw new CorruptionException(path, 0, "a revision as key in bucket key", Convert.ToHexString(storedKey));
@@ -39,7 +40,7 @@ internal readonly ref struct RecordSummary
             Version = fields.Version,
             Lease = fields.Lease,
             Length = storedKey.Length + value.Length,
-            Checksum = Crc32C.Update(Crc32C.Compute(storedKey), value),
+            Checksum = checksum ?? Crc32C.Update(Crc32C.Compute(storedKey), value),
         };
     }
 }

@@ -12,5 +12,5 @@ internal readonly record struct StoredRevision(Revision Revision, bool IsTombsto
     public int Write(Span<byte> key) => Revision.Write(key, IsTombstone);
 }
 
-/// <summary>An uncommitted record of bucket <c>key</c>.</summary>
-internal readonly record struct LogRecord(StoredRevision Key, ReadOnlyMemory<byte> Value);
+/// <summary>An uncommitted record of bucket <c>key</c>, with the checksum of its <see cref="RecordRow"/>.</summary>
+internal readonly record struct LogRecord(StoredRevision Key, ReadOnlyMemory<byte> Value, uint Checksum);

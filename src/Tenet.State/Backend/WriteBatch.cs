@@ -8,8 +8,9 @@ namespace Tenet.State.Backends;
 /// The open batch. Bucket <c>key</c> only grows in ascending order, so its records are kept in a list that readers share without copies.
 /// The other buckets change rarely and are kept in immutable dictionaries.
 /// </summary>
+/// <param name="memory">Holds the records of bucket <c>key</c>.</param>
 /// <param name="expected">The expected number of records of bucket <c>key</c>.</param>
-internal sealed class WriteBatch(int expected = 0)
+internal sealed class WriteBatch(BatchMemory memory, int expected = 0)
 {
     private static readonly Comparer<byte[]> ByBytes = Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right));
     private static readonly ImmutableSortedDictionary<byte[], byte[]?> NoChanges = ImmutableSortedDictionary.Create<byte[], byte[]?>(ByBytes);
@@ -31,14 +32,16 @@ internal sealed class WriteBatch(int expected = 0)
     /// <summary>True if the batch changes more than keys and leases: members, users, alarms, versions or the state of a compaction.</summary>
     public bool HasMetadata { get; private set; }
 
-    public BatchView View() => new(_log, _logCount, _deleted, _others);
+    public BatchMemory Memory => memory;
 
-    public void Append(StoredRevision key, ReadOnlyMemory<byte> value)
+    public BatchView View() => new(_log, _logCount, _deleted, _others) { Memory = _logCount > 0 ? memory : null };
+
+    public void Append(StoredRevision key, ReadOnlyMemory<byte> value, uint checksum)
     {
         Invariant.That(_logCount == 0 || key.Revision > _log[_logCount - 1].Key.Revision, $"revision {key.Revision} is written out of order");
         if (_logCount == _log.Length)
             LargeArrays.Grow(ref _log, Math.Max(64, Math.Max(expected, _logCount * 2)));
-        _log[_logCount++] = new LogRecord(key, value);
+        _log[_logCount++] = new LogRecord(key, value, checksum);
         HistoryBytes += key.KeyLength + value.Length;
         Count(1, key.KeyLength + value.Length);
     }

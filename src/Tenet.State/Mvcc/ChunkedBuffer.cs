@@ -45,10 +45,10 @@ internal sealed class ChunkedBuffer : IBufferWriter<byte>, IDisposable
             }
             else if (_chunk.Length > 0)
             {
-                ArrayPool<byte>.Shared.Return(_chunk);
+                ReusedBuffers.Return(_chunk);
             }
 
-            (_chunk, _used) = (LargeArrays.Create(Math.Max(size, next), static length => ArrayPool<byte>.Shared.Rent(length)), 0);
+            (_chunk, _used) = (ReusedBuffers.Rent(Math.Max(size, next)), 0);
         }
 
         return _chunk.AsMemory(_used);
@@ -88,11 +88,11 @@ internal sealed class ChunkedBuffer : IBufferWriter<byte>, IDisposable
     public void Dispose()
     {
         foreach (byte[] chunk in _full)
-            ArrayPool<byte>.Shared.Return(chunk);
+            ReusedBuffers.Return(chunk);
         _full.Clear();
         _fullLengths.Clear();
         if (_chunk.Length > 0)
-            ArrayPool<byte>.Shared.Return(_chunk);
+            ReusedBuffers.Return(_chunk);
         (_chunk, _used, Length) = ([], 0, 0);
     }
 
@@ -105,6 +105,6 @@ internal sealed class ChunkedBuffer : IBufferWriter<byte>, IDisposable
         }
 
         output.Write(chunk.AsSpan(0, length));
-        ArrayPool<byte>.Shared.Return(chunk);
+        ReusedBuffers.Return(chunk);
     }
 }

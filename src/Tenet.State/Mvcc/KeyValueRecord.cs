@@ -32,7 +32,7 @@ internal static class KeyValueRecord
 
     public static byte[] Encode(in KeyValueFields fields)
     {
-        byte[] record = LargeArrays.Allocate(SizeOf(fields));
+        byte[] record = LargeArrays.AllocateDirty(SizeOf(fields));
         Write(record, fields);
         return record;
     }
@@ -49,6 +49,9 @@ internal static class KeyValueRecord
 
     /// <summary>Gets the offset of the key's bytes in a record with a key.</summary>
     public static int KeyOffset(int keyLength) => keyLength == 0 ? 0 : 1 + Varint.SizeOf((ulong)keyLength);
+
+    /// <summary>Gets the number of bytes that follow the value in a record.</summary>
+    public static int BytesAfterValue(long lease) => SizeOfNumber(lease);
 
     /// <summary>Decodes a record; false if it is malformed. Unknown fields are skipped.</summary>
     public static bool TryRead(ReadOnlySpan<byte> record, out KeyValueFields fields)

@@ -143,7 +143,7 @@ public sealed class KvExecutor
             draft.AddPrevious(response, request.Key, write.Position);
         if (!KeepsPart(request) || !_store.TryFind(view: null, request.Key.Span, write.Position, out KeyVersion version))
         {
-            response.Header.Revision = write.Put(request.Key.Span, request.Value.Span, request.Lease);
+            response.Header.Revision = write.Put(request.Key.Span, request.Value.Span, request.Lease, request.Value.Memory);
             return response;
         }
 

@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
 
@@ -7,7 +8,7 @@ namespace Tenet.State.Mvcc;
 /// <content>The operations of a write transaction. Apply thread.</content>
 public sealed partial class MvccStore
 {
-    internal MvccEvent WritePut(Revision revision, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
+    internal MvccEvent WritePut(Revision revision, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, ReadOnlyMemory<byte> lastingValue)
     {
         KeyVersion before;
         _indexLock.EnterWriteLock();
@@ -25,7 +26,7 @@ public sealed partial class MvccStore
 
         bool isNew = before == default;
         long created = isNew ? revision.Main : before.CreateRevision;
-        byte[] record = KeyValueRecord.Encode(new KeyValueFields
+        KeyValueFields fields = new()
         {
             Key = key,
             Value = value,
@@ -33,11 +34,10 @@ public sealed partial class MvccStore
             ModRevision = revision.Main,
             Version = isNew ? 1 : before.Version + 1,
             Lease = lease,
-        });
-        _backend.PutRecord(new StoredRevision(revision, IsTombstone: false), record);
+        };
+        MvccEvent put = WriteRecord(revision, fields, lastingValue);
         if (_prefixes.InnermostOf(key) is { } counted)
-            Count(counted, revision, key, isNew ? 1 : 0, record.Length - (isNew ? 0 : _backend.Records.SizeOf(before.Modified)));
-        MvccEvent put = MvccEvent.Put(revision, record, key.Length, created);
+            Count(counted, revision, key, isNew ? 1 : 0, put.Length - (isNew ? 0 : _backend.Records.SizeOf(before.Modified)));
         long attached = _leases.LeaseOf(key);
         if (attached == lease)
             return put;
@@ -106,6 +106,16 @@ public sealed partial class MvccStore
             prefix.Fill.OnChanged(key, keys, bytes);
             prefix.Reserve?.OnChanged(revision.Main, keys, bytes);
         }
+    }
+
+    private MvccEvent WriteRecord(Revision revision, in KeyValueFields fields, ReadOnlyMemory<byte> lastingValue)
+    {
+        int length = KeyValueRecord.SizeOf(fields);
+        bool fitsSlab = length <= SlabPool.ItemBytesMax;
+        Memory<byte> record = fitsSlab ? _backend.ReserveRecord(length) : LargeArrays.AllocateDirty(length);
+        KeyValueRecord.Write(record.Span, fields);
+        _backend.PutRecord(new StoredRevision(revision, IsTombstone: false), record);
+        return fitsSlab ? MvccEvent.Put(revision, record.Span, fields, lastingValue) : MvccEvent.Put(revision, record, fields.Key.Length, fields.CreateRevision);
     }
 
     private void NoteUnpublished(ReadOnlySpan<byte> key, int change)

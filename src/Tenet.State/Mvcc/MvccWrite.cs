@@ -30,13 +30,7 @@ public sealed class MvccWrite : IDisposable
 
     /// <summary>Puts a key and attaches it to the lease (0: to none), which must exist.</summary>
     /// <returns>The transaction's revision.</returns>
-    public long Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
-    {
-        _counts.Puts++;
-        _counts.PutBytes += key.Length + value.Length;
-        Add(_store.WritePut(Position, key, value, lease));
-        return Revision;
-    }
+    public long Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease) => Put(key, value, lease, lastingValue: default);
 
     /// <summary>Deletes the keys of a range in order. An empty end means a single key, a single zero byte means no upper limit.</summary>
     /// <returns>The number of deleted keys.</returns>
@@ -83,6 +77,15 @@ public sealed class MvccWrite : IDisposable
         _start = currentRevision;
         _changes = 0;
         _counts = default;
+    }
+
+    /// <summary>Puts a key. Unless <paramref name="lastingValue"/> is empty, it is the value in memory that never changes, which the event may keep.</summary>
+    internal long Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, ReadOnlyMemory<byte> lastingValue)
+    {
+        _counts.Puts++;
+        _counts.PutBytes += key.Length + value.Length;
+        Add(_store.WritePut(Position, key, value, lease, lastingValue));
+        return Revision;
     }
 
     /// <summary>Counts a read at this position. Its records may be loaded later.</summary>

@@ -17,6 +17,8 @@ namespace Tenet.State.Watch;
 /// <param name="fragmentBytes">The size from which the response is split, if its watcher allows that.</param>
 internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedView? view, long fragmentBytes) : PiecewiseMessage
 {
+    private const int BriefBytes = 32 * 1024;
+
     private Position _start = new(0, reply.Stored?.First ?? default);
     private Position _at;
     private bool _isAtEnd;
@@ -27,6 +29,9 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
     /// <summary>The records that the next step reads from the history. Previous values can fill a step long before it has used them all.</summary>
     private int _sliceRecords = MvccStore.SliceKeys;
 
+    /// <summary>The previous values, if this response has its own. They are disposed with it.</summary>
+    public PreviousValues? Previous { get; init; }
+
     /// <summary>The number of events in the measured message. It can be 0, and the message is not sent then.</summary>
     public int EventCount { get; private set; }
 
@@ -35,6 +40,9 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
     public override int LargestPart => _largest;
 
     public override bool IsInMemory => view is null;
+
+    /// <summary>True if encoding it takes less time than waking another thread.</summary>
+    public bool IsBrief => IsInMemory && reply.EventBytes <= BriefBytes;
 
     private WatchReply Prefix => reply with { Events = default, Fragment = _isFragment };
 
@@ -84,7 +92,11 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
         return messages;
     }
 
-    public override void Dispose() => view?.Dispose();
+    public override void Dispose()
+    {
+        view?.Dispose();
+        Previous?.Dispose();
+    }
 
     private ReadStep Step(RecordSink sink, int countMax, long bytesMax)
     {
@@ -96,7 +108,7 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
         int taken = 0;
         for (; taken < events.Length && EventCount < countMax && sink.Length - start < sink.StepBytesMax; taken++, EventCount++)
         {
-            ReadOnlySpan<byte> previous = PreviousOf(events[taken], read);
+            ReadOnlySpan<byte> previous = Previous is { } own ? own[_at.Index + taken] : PreviousOf(events[taken], read);
             if (EventCount > 0 && prefix + sink.Length + events[taken].SizeWith(previous) >= bytesMax)
             {
                 _isFragment = true;

@@ -19,10 +19,14 @@ internal sealed class WatchEvent(MvccEvent change)
     private const byte Delete = 1;
     private const int HeadBytesMax = 16;
 
+    /// <summary>So many streams read a large previous value for themselves. A shared copy costs about as much as their reads.</summary>
+    private const int LoneReadersMax = 3;
+
     // Needed by each response that contains the event.
-    private readonly int _contentBytes = (change.IsDelete ? 2 : 0) + SizeOfField(change.KeyValue.Length);
+    private readonly int _contentBytes = (change.IsDelete ? 2 : 0) + SizeOfField(change.Length);
 
     private Previous? _previous;
+    private int _readers;
 
     public bool IsDelete => change.IsDelete;
 
@@ -68,6 +72,9 @@ internal sealed class WatchEvent(MvccEvent change)
         return true;
     }
 
+    /// <summary>Counts a stream that wants the previous value. True if so many have come that they should share one copy.</summary>
+    public bool CountReader() => Interlocked.Increment(ref _readers) > LoneReadersMax;
+
     /// <summary>Adds the event to a sink, with a previous KeyValue that may be empty. Large values are not copied in one piece.</summary>
     public void AddTo(RecordSink sink, ReadOnlySpan<byte> previous)
     {
@@ -77,7 +84,7 @@ internal sealed class WatchEvent(MvccEvent change)
             return;
         Span<byte> head = output.GetSpan(HeadBytesMax);
         output.Advance(WriteHead(head, content));
-        output.Write(change.KeyValue.Span);
+        change.WriteTo(output);
         if (previous.IsEmpty)
             return;
         output.Advance(WriteTag(output.GetSpan(HeadBytesMax), PreviousTag, previous.Length));
@@ -97,11 +104,11 @@ internal sealed class WatchEvent(MvccEvent change)
     public void Write(Span<byte> target, bool withPrevious)
     {
         int at = WriteHead(target, ContentBytes(withPrevious));
-        change.KeyValue.Span.CopyTo(target[at..]);
+        change.WriteTo(target[at..]);
         if (!withPrevious || _previous!.KeyValue.IsEmpty)
             return;
 
-        at += change.KeyValue.Length;
+        at += change.Length;
         at += WriteTag(target[at..], PreviousTag, _previous.KeyValue.Length);
         _previous.KeyValue.Span.CopyTo(target[at..]);
     }
@@ -116,7 +123,7 @@ internal sealed class WatchEvent(MvccEvent change)
             target[at++] = Delete;
         }
 
-        return at + WriteTag(target[at..], KeyValueTag, change.KeyValue.Length);
+        return at + WriteTag(target[at..], KeyValueTag, change.Length);
     }
 
     private int ContentBytes(bool withPrevious) => withPrevious ? ContentBytes(_previous!.KeyValue.Length) : _contentBytes;

@@ -32,7 +32,7 @@ public sealed partial class WatchHub
     {
         long bytes = 0;
         for (int i = 0; i < events.Count; i++)
-            bytes += events[i].KeyValue.Length + WatchStream.EventOverheadBytes;
+            bytes += events[i].Length + WatchStream.EventOverheadBytes;
         if (_heldBytes + bytes > HeldBytesMax)
             DistributeHeldNeedsLock();
         _revision = revision;

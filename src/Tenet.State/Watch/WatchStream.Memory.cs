@@ -32,6 +32,9 @@ public sealed partial class WatchStream : IWatchUsage
     /// <returns>Null if the response is small and can be sent as it is.</returns>
     internal EventMessages? Open(in WatchReply reply, bool evenIfSmall = false)
     {
+        if (TryLoadLargePrevious(reply) is { } previous)
+            return new EventMessages(_hub.History.Store, reply, view: null, _hub.Options.FragmentBytes) { Previous = previous };
+
         PinnedView? view = reply.Stored?.View;
         long bytes = reply.EventBytes;
         if (view is null && reply.WithPrevious && !TryLoadPrevious(reply, ref bytes))
@@ -59,6 +62,18 @@ public sealed partial class WatchStream : IWatchUsage
     }
 
     private static long MemoryOf(in WatchReply reply) => reply.Stored is null ? reply.EventBytes + (long)reply.EventCount * EventOverheadBytes : 0;
+
+    /// <summary>A value is mostly as large as the one before it. So the events tell whether their previous values would burden the garbage collector.</summary>
+    private PreviousValues? TryLoadLargePrevious(in WatchReply reply)
+    {
+        if (!reply.WithPrevious || reply.EventCount == 0 || _hub.History.Store is not { } store)
+            return null;
+        bool areLarge = 2 * reply.EventBytes / reply.EventCount > Limits.SmallBytes;
+        if (!areLarge || reply.EventBytes > Limits.PreviousBytesMax)
+            return null;
+        bool areShared = reply.Events[0].CountReader();
+        return areShared ? null : PreviousValues.TryLoad(store, reply.Events, Account);
+    }
 
     private bool TryLoadPrevious(in WatchReply reply, ref long bytes)
     {

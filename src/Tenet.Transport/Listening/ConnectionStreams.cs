@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Transport.Listening;
@@ -16,6 +17,12 @@ public static class ConnectionStreams
     /// <summary>Gets the stream of a connection before TLS.</summary>
     internal static Stream PlainStream(this ConnectionContext connection) =>
         connection is SocketConnection socket ? new SocketStream(socket) : new DuplexPipeStream(connection.Transport);
+
+    /// <summary>Gets the stream for the TLS records of a connection. Nothing else may write to the connection.</summary>
+    internal static Stream RecordStream(this ConnectionContext connection) =>
+        connection is not SocketConnection && connection.Features.Get<IConnectionSocketFeature>() is { } kestrel
+            ? new SocketWriteStream(connection.Transport, kestrel.Socket, connection.Abort)
+            : connection.PlainStream();
 
     /// <summary>Gets the first bytes that have arrived without consuming them.</summary>
     /// <param name="connection">The connection.</param>

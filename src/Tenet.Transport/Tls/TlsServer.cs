@@ -177,7 +177,7 @@ public sealed class TlsServer
     {
         Caller caller = new();
         LinkedListNode<ConnectionContext> pending = _pending.Enter(connection);
-        ITlsStream stream = StreamOver(connection.PlainStream());
+        ITlsStream stream = StreamOver(connection.RecordStream());
         (string? problem, bool gone) = await ProblemAsync(stream, caller, connection.RemoteEndPoint);
         if (!_pending.Leave(pending))
             (problem, gone) = (PendingHandshakes.TooMany, false);

@@ -14,8 +14,8 @@ namespace Tenet.Transport.Tls;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {
-    /// <summary>The largest TLS record. Each buffer of the writer becomes a record and a system call.</summary>
-    private const int RecordBytes = 16 * 1024;
+    /// <summary>The two TLS records that <see cref="SslStream"/> encrypts at once. Each buffer of the writer becomes a system call.</summary>
+    private const int WriteBytes = 32 * 1024;
 
     /// <summary>The time limit for sending the end of TLS to the client.</summary>
     private static readonly TimeSpan CloseMax = TimeSpan.FromSeconds(1);
@@ -68,7 +68,7 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
         MemoryPool<byte>? pool = connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool;
         connection.Transport = new Pipes(
             PipeReader.Create(Stream, new StreamPipeReaderOptions(pool, leaveOpen: true)),
-            PipeWriter.Create(Stream, new StreamPipeWriterOptions(minimumBufferSize: RecordBytes, leaveOpen: true)));
+            PipeWriter.Create(Stream, new StreamPipeWriterOptions(minimumBufferSize: WriteBytes, leaveOpen: true)));
         connection.Features.Set(this);
         connection.Features.Set<ITlsConnectionFeature>(this);
         connection.Features.Set<ITlsApplicationProtocolFeature>(this);

@@ -287,7 +287,10 @@ internal sealed partial class ApplyLoop : ISharedTurn
 
         // The waiter's request is reused only if the entry holds the same buffer that the waiter proposed. Any other entry is parsed.
         bool isLocal = waiter?.Request is not null && waiter.Data.Equals(entry.Data);
-        var request = isLocal ? waiter!.Request : PutEntry.Read(entry.Data) ?? EntryDecoder.DecodeWithRetry(entry.Data, entry.Index);
+
+        // Events keep a large value, and a caller in this process may reuse its own copy after the answer. So that value comes from the entry.
+        bool isUsable = isLocal && (entry.Data.Length < MvccEvent.SharedValueBytesMin || ReceivedWrites.Has(waiter!.Request!));
+        var request = isUsable ? waiter!.Request : EntryDecoder.DecodeInPlace(entry.Data, entry.Index);
 
         // etcd 3.7 panics at an entry of API version 2.
         if (!isLocal && EntryDecoder.IsVersion2(entry.Data.Span))

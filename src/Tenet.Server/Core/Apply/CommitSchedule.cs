@@ -10,10 +10,13 @@ namespace Tenet.Server.Apply;
 /// <remarks>Belongs to the apply loop.</remarks>
 internal sealed class CommitSchedule(MemberOptions options, TimeProvider clock, Backend backend)
 {
-    /// <summary>Larger batches would save little. Their commits would delay the log's syncs, and more of their records would survive a collection.</summary>
+    /// <summary>Larger batches would save little. Their commits would delay the log's syncs.</summary>
     private const long WorthyBytes = 256 * 1024;
 
     private const int WorthyOperations = 1_000;
+
+    /// <summary>A batch of this size does not wait for the interval. More would only take memory, and leave the CPU's caches before it is written.</summary>
+    private const long AmpleBytes = 4 << 20;
 
     /// <summary>It leaves the commit time to end within 10 s.</summary>
     private static readonly TimeSpan QuietInterval = TimeSpan.FromSeconds(9.5);
@@ -25,7 +28,9 @@ internal sealed class CommitSchedule(MemberOptions options, TimeProvider clock, 
     /// <summary>When the batch is old enough, as a timestamp; <see cref="long.MaxValue"/> if it is empty.</summary>
     public long DueAt { get; private set; } = long.MaxValue;
 
-    public bool IsDue => backend.WantsCommit || backend.IsBatchFull || (DueAt != long.MaxValue && clock.GetTimestamp() >= DueAt);
+    public bool IsDue => backend.WantsCommit || backend.IsBatchFull || IsAmple || (DueAt != long.MaxValue && clock.GetTimestamp() >= DueAt);
+
+    private bool IsAmple => backend.PendingBytes >= AmpleBytes && options.FixedBatchInterval is null;
 
     /// <summary>Starts and tools read members, users and alarms from the file alone, and a compaction frees no page before its commit.</summary>
     private bool IsWorthIt => backend.HasPendingMetadata || backend.PendingBytes >= WorthyBytes || backend.PendingOperations >= WorthyOperations;

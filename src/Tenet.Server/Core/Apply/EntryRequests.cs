@@ -9,5 +9,5 @@ internal static class EntryRequests
 {
     /// <returns>Null if the entry has no request.</returns>
     public static InternalRaftRequest? Of(in Entry entry) =>
-        entry.Type == EntryType.Normal ? PutEntry.Read(entry.Data) ?? EntryDecoder.DecodeWithRetry(entry.Data, entry.Index) : null;
+        entry.Type == EntryType.Normal ? EntryDecoder.DecodeInPlace(entry.Data, entry.Index) : null;
 }

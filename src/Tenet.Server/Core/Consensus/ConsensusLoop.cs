@@ -309,6 +309,7 @@ internal sealed class ConsensusLoop : ISharedTurn
             {
                 case ApplyReport.Done done:
                     _node.Step(done.Apply.Response);
+                    _storage.MoveApplied(_node.Applied);
                     AnswerChanges();
                     break;
                 case ApplyReport.Configuration configuration:
@@ -412,7 +413,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     {
         // Raft reads its unapplied entries again before it campaigns, so they stay until Raft knows that they are applied. After a start the state
         // machine is ahead of Raft: the database already contains entries that Raft delivers again.
-        ulong unneeded = Math.Max(_tail.CompactionIndex(snapshotIndex, _snapshots.NeededAfter(now)), dropUpTo);
+        ulong unneeded = Math.Max(_tail.CompactionIndex(snapshotIndex, _snapshots.NeededAfter(now), _followers.CommonIndex(_state.Fitness.Connections)), dropUpTo);
         ulong compacted = Math.Min(unneeded, _node.Applied);
         if (compacted > 0 && compacted >= _storage.FirstIndex && _storage.Compact(compacted))
         {

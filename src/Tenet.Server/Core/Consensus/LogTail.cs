@@ -10,6 +10,9 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax)
     /// <summary>More is kept while a follower is being sent a snapshot. Otherwise it would need the next snapshot at once, again and again.</summary>
     private const int BytesFactor = 8;
 
+    /// <summary>What is kept of the entries that no member is known to lack. It covers the followers of a new leader.</summary>
+    private const long CommonBytesMax = 16 << 20;
+
     private Queue<(ulong Last, long Bytes)> _batches = new();
     private long _bytes;
     private ulong _last;
@@ -35,14 +38,17 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax)
     /// <summary>The index up to which entries may be removed once a snapshot covers <paramref name="applied"/>; 0 if none may.</summary>
     /// <param name="applied">The last index that a snapshot covers.</param>
     /// <param name="neededAfter">Entries after this index are needed by followers with a snapshot under way; the largest number for none.</param>
-    public ulong CompactionIndex(ulong applied, ulong neededAfter = ulong.MaxValue)
+    /// <param name="common">All members seem to have the entries up to this index.</param>
+    public ulong CompactionIndex(ulong applied, ulong neededAfter = ulong.MaxValue, ulong common = 0)
     {
         ulong index = Math.Min(applied > entriesMax ? applied - entriesMax : 0, neededAfter);
         long most = neededAfter < applied ? Math.Clamp(MemoryBytes, BytesMax, BytesMax * BytesFactor) : BytesMax;
         long left = _bytes;
         foreach ((ulong last, long bytes) in _batches)
         {
-            if (left <= most || last >= applied)
+            bool isCommon = last <= Math.Min(common, neededAfter);
+            long kept = isCommon ? Math.Min(most, CommonBytesMax) : most;
+            if (left <= kept || last >= applied)
                 break;
             left -= bytes;
             index = Math.Max(index, last);

@@ -116,14 +116,16 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
     public static Proposal? SmallEntriesOf(Proposal proposal) =>
         proposal.Entries.Where(static entry => entry.Data.Length <= SmallEntryBytes).ToArray() is [_, ..] small ? proposal with { Entries = small } : null;
 
-    /// <summary>Serializes a request; null if it is too large. This is the only copy of keys and values between the transport and the log.</summary>
+    /// <summary>Serializes a request; empty if it is too large.</summary>
     /// <remarks>The note of the author does not count, so the limit is the same as in etcd.</remarks>
-    public static byte[]? Encode(InternalRaftRequest request, int bytesMax, EntryAuthor noted)
+    public static ReadOnlyMemory<byte> Encode(InternalRaftRequest request, int bytesMax, EntryAuthor noted)
     {
         int noteBytes = AuthorNote.SizeOf(noted);
-        byte[]? data = request.Put is { } put ? PutEntry.Encode(put, request.Header, bytesMax, noteBytes) : EncodeAny(request, bytesMax, noteBytes);
-        if (data is not null)
-            AuthorNote.Write(data.AsSpan(data.Length - noteBytes), noted);
+        Memory<byte> data = ReceivedWrites.TryEncode(request, bytesMax, noteBytes);
+        if (data.IsEmpty)
+            data = request.Put is { } put ? PutEntry.Encode(put, request.Header, bytesMax, noteBytes) : EncodeAny(request, bytesMax, noteBytes);
+        if (!data.IsEmpty)
+            AuthorNote.Write(data.Span[^noteBytes..], noted);
         return data;
     }
 
@@ -145,7 +147,7 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
         int size = request.CalculateSize();
         if (size > bytesMax)
             return null;
-        byte[] data = LargeArrays.Allocate(size + noteBytes);
+        byte[] data = LargeArrays.AllocateDirty(size + noteBytes);
         request.WriteTo(data.AsSpan(0, size));
         return data;
     }

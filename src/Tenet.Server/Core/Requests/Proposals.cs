@@ -56,7 +56,7 @@ internal sealed class Proposals(
         PendingRequest waiter;
         try
         {
-            if (Admission.Encode(request, member.Options.MaxRequestBytes, NoteFor(request, context, who)) is not { } data)
+            if (Admission.Encode(request, member.Options.MaxRequestBytes, NoteFor(request, context, who)) is not { IsEmpty: false } data)
                 return EtcdErrors.RequestTooLarge;
             waiter = new(id, request, data, context, startedAt, completions.OnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent };
         }

@@ -16,24 +16,26 @@ internal sealed class MethodTable(CallGate gate)
         where TResponse : class, IMessage<TResponse>, new() =>
         Add(route, new UnaryMethod<TRequest, TResponse>(route.Path, ProtobufCodec<TRequest>.Instance, ProtobufCodec<TResponse>.Instance, gate.Unary(route, handler)));
 
-    public void Keys<TRequest, TResponse>(Route<TRequest, TResponse> route, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler)
+    public void Keys<TRequest, TResponse>(
+        Route<TRequest, TResponse> route, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler, IMessageCodec<TRequest>? requests = null)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        Keys(route, handler, ProtobufCodec<TResponse>.Instance, WholeAnswers.WholeAsync);
+        Keys(route, handler, ProtobufCodec<TResponse>.Instance, WholeAnswers.WholeAsync, requests);
 
     /// <summary>A method whose response may be a cursor. Its <c>Handler</c> makes the same call, and drains the cursor.</summary>
     public void Keys<TRequest, TResponse, TResult>(
         Route<TRequest, TResponse> route,
         Func<TRequest, CallContext, ValueTask<Answer<TResult>>> handler,
         IMessageCodec<TResult> codec,
-        Func<Answer<TResult>, CallContext, ValueTask<TResult>> drain)
+        Func<Answer<TResult>, CallContext, ValueTask<TResult>> drain,
+        IMessageCodec<TRequest>? requests = null)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
         where TResult : class
     {
         Func<TRequest, CallContext, ValueTask<Answer<TResult>>> gated = gate.WithCursor(route, handler);
         async ValueTask<TResult> WholeAsync(TRequest request, CallContext context) => await drain(await gated(request, context), context);
-        Add(route, new UnaryMethod<TRequest, TResult>(route.Path, ProtobufCodec<TRequest>.Instance, codec, WholeAsync) { CursorHandler = gated });
+        Add(route, new UnaryMethod<TRequest, TResult>(route.Path, requests ?? ProtobufCodec<TRequest>.Instance, codec, WholeAsync) { CursorHandler = gated });
     }
 
     public void Stream<TRequest, TResponse>(Route<TRequest, TResponse> route, Func<TRequest, IResponseWriter<TResponse>, CallContext, Task> handler)

@@ -157,7 +157,8 @@ public sealed class WatchService
     {
         using (messages)
         {
-            await LeaveErrandAsync();
+            if (!messages.IsBrief)
+                await LeaveErrandAsync();
             long events = 0;
             do
             {

@@ -156,7 +156,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
     {
         Span<byte> key = stackalloc byte[Revision.TombstoneKeyLength];
         foreach (ref readonly LogRecord record in batch.Log)
-            target.Add(RecordSummary.Of(key[..record.Key.Write(key)], record.Value.Span, databasePath));
+            target.Add(RecordSummary.Of(key[..record.Key.Write(key)], record.Value.Span, databasePath, record.Checksum));
         target.Remove(batch.Deleted);
     }
 

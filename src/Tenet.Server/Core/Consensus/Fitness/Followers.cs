@@ -44,6 +44,20 @@ internal sealed class Followers(int electionTicks, IPeerTransport peers, RaftNod
         }
     }
 
+    /// <summary>
+    /// The index up to which all members seem to have the log. A follower cannot know that, and assumes that a connected member keeps up. If it is wrong
+    /// and becomes the leader, that member gets a snapshot.
+    /// </summary>
+    public ulong CommonIndex(IReadOnlyList<PeerConnection> connections)
+    {
+        if (connections.Any(static connection => connection.Ways != Dialled.BothWays))
+            return 0;
+        ulong common = node.Commit;
+        foreach (ulong id in _followers.Keys)
+            common = Math.Min(common, node.ReplicationOf(id).Match);
+        return common;
+    }
+
     /// <summary>The voters, each with the priority that it reports.</summary>
     public IEnumerable<Successor> Voters(ConfState members, IReadOnlyList<PeerConnection> connections) =>
         members.Voters.Where(_followers.ContainsKey).Select(id => Describe(id, _followers[id], connections.FirstOrDefault(connection => connection.Id == id)));
