@@ -19,6 +19,20 @@ public sealed class LogTailTests
         Assert.Equal(0UL, tail.CompactionIndex(5));
     }
 
+    [Theory]
+    [InlineData(100UL, ulong.MaxValue, 84UL)]
+    [InlineData(50UL, ulong.MaxValue, 50UL)]
+    [InlineData(0UL, ulong.MaxValue, 36UL)]
+    [InlineData(100UL, 20UL, 20UL)]
+    public void Large_entries_are_kept_longer_while_a_member_lacks_them(ulong common, ulong snapshotUnderWay, ulong droppedUpTo)
+    {
+        LogTail tail = new(entriesMax: 5_000, bytesMax: 64 << 20);
+        byte[] mebibyte = new byte[1 << 20];
+        for (ulong index = 1; index <= 100; index++)
+            tail.Appended([new Entry(1, index, EntryType.Normal, mebibyte)]);
+        Assert.Equal(droppedUpTo, tail.CompactionIndex(100, snapshotUnderWay, common));
+    }
+
     [Fact]
     public void Entries_that_a_new_leader_has_overwritten_do_not_count()
     {

@@ -7,7 +7,7 @@ using Tenet.State.Watch;
 
 namespace Tenet.Server.Tests;
 
-/// <summary>A program that calls the services itself gets large answers whole, whether their records were kept or read twice.</summary>
+/// <summary>A program that calls the services itself gets large answers whole, whether their records were kept or not.</summary>
 public sealed class WholeAnswerTests
 {
     private static readonly ByteString First = ByteString.CopyFromUtf8("k");
@@ -16,6 +16,7 @@ public sealed class WholeAnswerTests
 
     [Theory]
     [InlineData(0)]
+    [InlineData(1 << 20)]
     [InlineData(8 << 20)]
     public void Large_ranges_and_previous_values_arrive_whole_and_leave_nothing_charged(int keptBytes)
     {
@@ -62,6 +63,27 @@ public sealed class WholeAnswerTests
         Assert.All(events, static change => Assert.Equal((Event.Types.EventType.Delete, 8L), (change.Type, change.Kv.ModRevision)));
         Assert.Equal(Values, events.Select(static change => TextOf(change.PrevKv)));
         Assert.Equal(0, call.Account.Held);
+    }
+
+    [Fact]
+    public void A_program_may_reuse_the_memory_of_its_value_after_the_answer()
+    {
+        using TestMember member = TestMember.Started();
+        using TestCall call = new();
+        QueueReader<WatchRequest> requests = new();
+        CollectingWriter<WatchReply, WatchReply> responses = new(static reply => reply);
+        requests.Send(new WatchRequest { CreateRequest = new() { Key = First } });
+        Task watching = member.Member.Watch.Watch(requests, responses, call);
+        member.RunUntil(() => responses.Items.Count == 1);
+
+        byte[] value = new byte[5_000];
+        member.Run(member.Member.Kv.Put(new() { Key = First, Value = UnsafeByteOperations.UnsafeWrap(value) }, member.Call));
+        member.RunUntil(() => responses.Items.Count == 2);
+        Array.Fill(value, (byte)1);
+        call.Cancel();
+        member.RunUntil(() => watching.IsCompleted);
+
+        Assert.Equal(new byte[5_000], responses.Items[1].ToMessage().Events[0].Kv.Value.ToByteArray());
     }
 
     private static string TextOf(KeyValue pair) => pair.Value.ToStringUtf8();

@@ -125,6 +125,12 @@ public sealed class BackendRead : IDisposable
         return true;
     }
 
+    /// <summary>Gets the size of a put's record without reading it; null if the table lacks it.</summary>
+    internal int? FindSize(Revision revision) => Records.FindSize(revision, ref _block);
+
+    /// <summary>True if a put's record is known to be longer than this. A store of small records spares the search.</summary>
+    internal bool IsLonger(Revision revision, int bytes) => Records.Table?.LongestLength > bytes && FindSize(revision) > bytes;
+
     internal BoltReadTransaction Committed => _committed.Transaction;
 
     /// <inheritdoc/>

@@ -26,6 +26,9 @@ internal sealed class RecordTable
         set => Volatile.Write(ref _unprotectedUpTo, value);
     }
 
+    /// <summary>The length of the longest row that was ever added. Any thread.</summary>
+    public int LongestLength { get; private set; }
+
     public RecordView View() => new(this, Blocks, _newest.AsMemory(0, _newestCount));
 
     public void Add(in RecordRow row)
@@ -39,6 +42,7 @@ internal sealed class RecordTable
 
         _newest[_newestCount++] = row;
         Last = row.Revision;
+        LongestLength = Math.Max(LongestLength, row.Length);
     }
 
     /// <summary>Gets the blocks, with at least all rows up to a revision in them.</summary>
@@ -78,13 +82,21 @@ internal readonly record struct RecordView(RecordTable? Table, RecordBlocks Pack
     /// <summary>The size of a put's record, without its stored key.</summary>
     public int SizeOf(Revision revision)
     {
+        RecordBlock? block = null;
+        int? size = FindSize(revision, ref block);
+        Invariant.That(size is not null, $"the table of records lacks revision {revision}");
+        return size.Value;
+    }
+
+    /// <summary>As <see cref="SizeOf"/>; null if the table lacks the record. <paramref name="block"/> is that of the previous search.</summary>
+    public int? FindSize(Revision revision, ref RecordBlock? block)
+    {
+        if (Table is null)
+            return null;
         ReadOnlySpan<RecordRow> newest = Newest.Span;
         if (!newest.IsEmpty && newest[0].Revision <= revision)
-            return newest[newest.BinarySearch(new RowAt(revision))].Length - Revision.KeyLength;
-        RecordBlock? block = null;
-        bool isFound = Packed.TryFind(revision, ref block, out int index);
-        Invariant.That(isFound, $"the table of records lacks revision {revision}");
-        return block![index].Length - Revision.KeyLength;
+            return newest.BinarySearch(new RowAt(revision)) is >= 0 and int place ? newest[place].Length - Revision.KeyLength : null;
+        return Packed.TryFind(revision, ref block, out int index) ? block[index].Length - Revision.KeyLength : null;
     }
 
     private readonly struct RowAt(Revision revision) : IComparable<RecordRow>

@@ -18,6 +18,7 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
     private const long CallerHeldMax = 64 << 20;
 
     private const int ListBytes = 256;
+    private const int LargeRecordBytes = 4 * 1024;
 
     private readonly RecordSink _sink = new() { StepBytesMax = limits.StepBytes };
     private ResponseLayout? _layout;
@@ -86,7 +87,7 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
                 list.Length = _sink.Length - start;
                 if (account is not null && _sink.Length > LengthMax)
                     yield break;
-                if (_keeps && account is not null && !MayKeep(account))
+                if (_keeps && account is not null && (IsBetterStreamed(list) || !MayKeep(account)))
                     DropKept();
                 yield return step;
             }
@@ -97,6 +98,19 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
 
         if (_keeps)
             view.Dispose();
+    }
+
+    /// <summary>
+    /// The table of records has the sizes, so an answer that is not kept costs only a second walk of the index. For many large records that is less
+    /// than to hold them until they have left the CPU's caches.
+    /// </summary>
+    private bool IsBetterStreamed(RecordList list)
+    {
+        RangeScan scan = list.Scan;
+        if (scan.Found == 0 || scan.Found == scan.FoundMax || !scan.IsPlain)
+            return false;
+        long usual = list.Length / scan.Found;
+        return usual >= LargeRecordBytes && usual * scan.FoundMax > limits.KeptBytesMax / 4;
     }
 
     private bool MayKeep(CallAccount account)

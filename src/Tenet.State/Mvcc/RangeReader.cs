@@ -65,9 +65,9 @@ internal sealed class RangeReader(MvccStore store)
 
         using BackendRead? read = found.Read;
         bool isReturned = read is not null && !request.CountOnly && RevisionFilter.Of(request).Accepts(found.Version);
-        ReadOnlySpan<byte> record = isReturned ? store.LoadRecord(read!, found.Version.Modified) : default;
-        if (record.Length > bytesMax)
+        if (isReturned && read!.IsLonger(found.Version.Modified, bytesMax))
             return null;
+        ReadOnlySpan<byte> record = isReturned ? store.LoadRecord(read!, found.Version.Modified) : default;
         store.Metrics?.AddReads(1);
         ChunkedBuffer kvs = new();
         if (isReturned)

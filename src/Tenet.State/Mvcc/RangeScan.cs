@@ -25,6 +25,12 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
     /// <summary>The number of records of the last run.</summary>
     public int Found { get; private set; }
 
+    /// <summary>True if it gives whole records in key order, and leaves none out.</summary>
+    public bool IsPlain => request is { SortTarget: SortTarget.Key, KeysOnly: false } && !RangeReader.HasFilters(request);
+
+    /// <summary>The most records that a run can give, once it has given one.</summary>
+    public long FoundMax => request.Limit > 0 ? Math.Min(request.Limit, Total) : Total;
+
     /// <summary>In key order, the scan also ends as at its limit when its records have this size.</summary>
     public long BytesMax { get; init; } = long.MaxValue;
 
@@ -91,6 +97,12 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
             }
 
             Found++;
+            if (sink.Output is null && !request.KeysOnly && read.FindSize(findings.RevisionAt(i)) is { } size)
+            {
+                sink.Count(size);
+                continue;
+            }
+
             // A range of keys only needs the record too, because the index has no leases. So a step counts what it reads.
             ReadOnlySpan<byte> record = store.LoadNextRecord(read, findings.RevisionAt(i));
             long length = sink.Length;

@@ -96,7 +96,8 @@ internal sealed class RecordSink
         Largest = Math.Max(Largest, bytes);
     }
 
-    private int Count(int length)
+    /// <summary>Counts a record of this length, and returns its size as a field.</summary>
+    public int Count(int length)
     {
         int size = 1 + Varint.SizeOf((ulong)length) + length;
         Added(size);
