@@ -86,7 +86,7 @@ internal struct AnswerDraft(MvccStore store, PinnedView? view, WantedReads reads
     private void Defer(IMessage response, RangeRequest request, Revision before)
     {
         _lowestRevision = Math.Min(_lowestRevision, before.Main - 1);
-        long total = store.CountQuickly(KeyRange.Of(request.Key.Span, request.RangeEnd.Span), before);
+        long total = store.CountSlice(view, KeyRange.Of(request.Key.Span, request.RangeEnd.Span), before).Total;
         (_lists ??= []).Add(new RecordList(response, new RangeScan(store, request, before, total)));
     }
 }

@@ -16,17 +16,8 @@ public sealed partial class MvccStore
         // Fast path: a page with a small limit.
         if (limit is > 0 and < SliceKeys)
             return limit;
-        var range = KeyRange.Of(request.Key.Span, request.RangeEnd.Span);
-        _indexLock.EnterReadLock();
-        try
-        {
-            long keys = _index.CountLive(range);
-            return limit > 0 ? Math.Min(limit, keys) : keys;
-        }
-        finally
-        {
-            _indexLock.ExitReadLock();
-        }
+        long keys = CountLive(KeyRange.Of(request.Key.Span, request.RangeEnd.Span));
+        return limit > 0 ? Math.Min(limit, keys) : keys;
     }
 
     /// <summary>Estimates the same for a read-only transaction: the larger of its two branches.</summary>
@@ -34,6 +25,20 @@ public sealed partial class MvccStore
 
     /// <summary>The length of all keys in the index.</summary>
     internal long IndexKeyBytes => Volatile.Read(ref _index).KeyBytes;
+
+    /// <summary>Counts the existing keys of a range, with the changes of an open write. Any thread.</summary>
+    internal int CountLive(KeyRange range)
+    {
+        _indexLock.EnterReadLock();
+        try
+        {
+            return _index.CountLive(range);
+        }
+        finally
+        {
+            _indexLock.ExitReadLock();
+        }
+    }
 
     /// <summary>Estimates the average length of the keys in a range, from its first keys and from the whole index. Any thread.</summary>
     internal long AverageKeyLength(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)

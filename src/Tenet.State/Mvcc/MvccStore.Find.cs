@@ -13,13 +13,15 @@ public sealed partial class MvccStore
     /// <summary>A slice also ends when it has collected this many bytes of keys.</summary>
     private const int SliceKeyBytes = 64 * 1024;
 
+    internal RecentCounts RecentCounts { get; } = new();
+
     /// <summary>The position after all changes of a revision.</summary>
     internal static Revision EndOf(long revision) => new(revision + 1, 0);
 
     /// <summary>Pins a revision, or the nearest one that can be read; 0 or less for the current one.</summary>
     internal PinnedView Pin(long revision) => Pin(revision, default, counts: false, out _);
 
-    /// <summary>Pins a revision, and counts the keys of a range at it if that needs no walk; otherwise <paramref name="count"/> is −1.</summary>
+    /// <summary>Pins a revision, and counts the keys of a range at it if that takes one slice; otherwise <paramref name="count"/> is −1.</summary>
     internal PinnedView Pin(long revision, KeyRange range, bool counts, out long count)
     {
         _indexLock.EnterReadLock();
@@ -28,7 +30,7 @@ public sealed partial class MvccStore
             long pinned = revision <= 0 ? _currentRevision : Math.Max(_compactRevision, Math.Min(revision, _currentRevision));
             PinnedView view = new(_pins) { Revision = pinned, CurrentRevision = _currentRevision, CompactRevision = _compactRevision };
             _pins.Add(view);
-            count = counts ? CountNeedsLock(range, EndOf(pinned)) : -1;
+            count = counts ? _index.Count(range, EndOf(pinned), SliceKeys).Total : -1;
             return view;
         }
         finally
@@ -37,15 +39,15 @@ public sealed partial class MvccStore
         }
     }
 
-    /// <summary>Counts the keys of a range if that needs no walk; −1 otherwise.</summary>
-    /// <param name="range">The range.</param>
-    /// <param name="before">The end of a revision; on the apply thread also the present position of the open write.</param>
-    internal long CountQuickly(KeyRange range, Revision before)
+    /// <summary>Counts the keys that a range had before a position, as far as one slice reaches.</summary>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
+    internal CountedSlice CountSlice(PinnedView? view, KeyRange range, Revision before)
     {
         _indexLock.EnterReadLock();
         try
         {
-            return CountNeedsLock(range, before);
+            view?.ThrowIfRevoked();
+            return _index.Count(range, before, SliceKeys);
         }
         finally
         {
@@ -109,7 +111,7 @@ public sealed partial class MvccStore
         }
     }
 
-    /// <summary>Visits the first keys of a range with more than one key.</summary>
+    /// <summary>Visits the first or the last keys of a range with more than one key.</summary>
     /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     internal RangeFindings FindSlice(PinnedView? view, in RangeQuery query)
     {
@@ -118,7 +120,9 @@ public sealed partial class MvccStore
         try
         {
             view?.ThrowIfRevoked();
-            if (!query.Range.IsEmpty)
+            if (query.IsDescending)
+                WalkBack(_index, query, findings);
+            else if (!query.Range.IsEmpty)
                 Walk(_index.Scan(query.Range), query, findings);
             return findings;
         }
@@ -155,29 +159,33 @@ public sealed partial class MvccStore
                 return;
             }
 
-            if (!cursor.Entry.TryGetBefore(query.Before, out KeyVersion version))
-                continue;
-            findings.Existing++;
-            if (!query.CountOnly && query.Filter.Accepts(version))
+            if (cursor.Entry.TryGetBefore(query.Before, out KeyVersion version) && query.Filter.Accepts(version))
                 findings.Add(version, query.WithKeys ? cursor.Key : [], query.WithDetails, query.WithKeys);
         }
     }
 
-    // The index counts the keys of its newest state. Readers of the current revision take the open write's changes off.
-    private long CountNeedsLock(KeyRange range, Revision before)
+    // Leaves are linked only forwards, so each is found from the root. A slice ends between leaves, and may find more keys than its limit.
+    private static void WalkBack(KeyIndex index, in RangeQuery query, RangeFindings findings)
     {
-        if (before.Sub > 0 || _index.LatestRevision < before.Main)
-            return _index.CountLive(range);
-        if (before != EndOf(_currentRevision) || _unpublished.Count == UnpublishedMax)
-            return -1;
-        long count = _index.CountLive(range);
-        foreach ((ReadOnlyMemory<byte> key, int change) in _unpublished)
+        for (KeyRange rest = query.Range; !rest.IsEmpty;)
         {
-            if (range.Contains(key.Span))
-                count -= change;
-        }
+            if (findings.Visited >= SliceKeys || (query.Limit > 0 && findings.Count >= query.Limit))
+            {
+                findings.Next = rest.End.ToArray();
+                return;
+            }
 
-        return count;
+            IndexLeaf leaf = index.LastLeafOf(rest, out byte[] lowerBound);
+            (int start, int end) = leaf.PlacesOf(rest);
+            for (int i = end - 1; i >= start; i--)
+            {
+                if (leaf[i].TryGetBefore(query.Before, out KeyVersion version) && query.Filter.Accepts(version))
+                    findings.Add(version, key: [], withDetails: false, withKey: false);
+            }
+
+            findings.Visited += Math.Max(1, end - start);
+            rest = rest.Until(lowerBound);
+        }
     }
 }
 

@@ -16,8 +16,6 @@ public sealed partial class MvccStore
         {
             // Readers do not see the revision yet, so the record may be written after the index is updated.
             before = _index.Put(key, revision);
-            if (before == default)
-                NoteUnpublished(key, 1);
         }
         finally
         {
@@ -62,7 +60,6 @@ public sealed partial class MvccStore
         {
             if (!_index.Delete(key, revision))
                 return null;
-            NoteUnpublished(key, -1);
         }
         finally
         {
@@ -86,7 +83,6 @@ public sealed partial class MvccStore
         try
         {
             Volatile.Write(ref _currentRevision, revision);
-            _unpublished.Clear();
         }
         finally
         {
@@ -116,11 +112,5 @@ public sealed partial class MvccStore
         KeyValueRecord.Write(record.Span, fields);
         _backend.PutRecord(new StoredRevision(revision, IsTombstone: false), record);
         return fitsSlab ? MvccEvent.Put(revision, record.Span, fields, lastingValue) : MvccEvent.Put(revision, record, fields.Key.Length, fields.CreateRevision);
-    }
-
-    private void NoteUnpublished(ReadOnlySpan<byte> key, int change)
-    {
-        if (_unpublished.Count < UnpublishedMax)
-            _unpublished.Add((key.ToArray(), change));
     }
 }

@@ -10,7 +10,7 @@ namespace Tenet.State.Mvcc;
 /// The key-value store with its history (docs/spec/storage.md, 6). Any thread can read and sees one revision; only the apply thread writes.
 /// </summary>
 /// <remarks>
-/// <c>_indexLock</c> protects the key index, the revisions and the unpublished changes of a write transaction. It is held for a limited
+/// <c>_indexLock</c> protects the key index and the revisions. It is held for a limited
 /// number of keys at a time and during I/O only to read a spilled index; the backend's <c>_gate</c> may be taken under it. A read that needs the index in several
 /// steps pins its revision, so that no compaction prunes what it still has to visit.
 /// </remarks>
@@ -20,18 +20,12 @@ public sealed partial class MvccStore : IDisposable
     // The maximum number of keys visited under the lock without a pause: some ten microseconds.
     internal const int SliceKeys = 512;
 
-    // Of a larger write, readers do not know all changes, and count by walking.
-    private const int UnpublishedMax = 512;
-
     private readonly Backend _backend;
     private readonly ILeaseAttachments _leases;
     private KeyIndex _index;
     private readonly ReaderWriterLockSlim _indexLock = new(LockRecursionPolicy.NoRecursion);
     private readonly RevisionPins _pins = new();
     private readonly MvccWrite _write;
-
-    // Keys that the current write transaction created or deleted: the index counts them already, but readers must not see them.
-    private readonly List<(ReadOnlyMemory<byte> Key, int Change)> _unpublished = [];
     private volatile CountedPrefixes _prefixes;
     private long _currentRevision;
     private long _compactRevision;

@@ -15,12 +15,10 @@ internal sealed class RangeFindings : IDisposable
     /// <summary>The number of keys found.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The number of keys visited, and of those that exist.</summary>
+    /// <summary>The number of keys visited.</summary>
     public int Visited { get; set; }
 
-    public int Existing { get; set; }
-
-    /// <summary>The key at which the next slice starts; null at the end of the range.</summary>
+    /// <summary>The key at which the next slice starts, or before which it ends in descending order; null at the end of the range.</summary>
     public byte[]? Next { get; set; }
 
     /// <summary>The size of the collected keys.</summary>

@@ -13,8 +13,8 @@ internal ref struct RangeQuery
     /// <summary>The maximum number of keys to find; 0 for all of the slice.</summary>
     public long Limit;
 
-    /// <summary>True to count the keys only.</summary>
-    public bool CountOnly;
+    /// <summary>True to begin at the end of the range. Only revisions are collected then.</summary>
+    public bool IsDescending;
 
     /// <summary>True to collect create revisions and versions.</summary>
     public bool WithDetails;

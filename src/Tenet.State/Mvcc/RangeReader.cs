@@ -21,7 +21,7 @@ internal sealed class RangeReader(MvccStore store)
     /// </summary>
     public static long LimitOf(RangeRequest request)
     {
-        if (request.Limit <= 0 || !(IsInKeyOrder(request) || (IsDefaultOrder(request) && !HasFilters(request))))
+        if (request.Limit <= 0 || !(request.SortTarget == SortTarget.Key || (IsDefaultOrder(request) && !HasFilters(request))))
             return 0;
         return request.Limit == long.MaxValue ? request.Limit : request.Limit + 1;
     }

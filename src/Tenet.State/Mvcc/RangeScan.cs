@@ -1,12 +1,13 @@
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
+using static Tenet.Protocol.Etcdserverpb.RangeRequest.Types;
 
 namespace Tenet.State.Mvcc;
 
 /// <summary>
-/// One range request at one position of the history (docs/spec/api.md, 2.2, Range), carried out in steps. In key order it remembers only the next key.
-/// It can run again, and gives the same records.
+/// One range request at one position of the history (docs/spec/api.md, 2.2, Range), carried out in steps. In key order, ascending or descending,
+/// it remembers only the next key. It can run again, and gives the same records.
 /// </summary>
 /// <param name="store">The store.</param>
 /// <param name="request">The request. Its revision is not used.</param>
@@ -15,6 +16,7 @@ namespace Tenet.State.Mvcc;
 internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision before, long total)
 {
     private readonly ReadOnlyMemory<byte> _end = EndOf(request.Key.Span, request.RangeEnd.Memory);
+    private readonly bool _isDescending = request is { SortTarget: SortTarget.Key, SortOrder: SortOrder.Descend };
 
     /// <summary>The number of keys in the range, regardless of limit and filters. Known after a run.</summary>
     public long Total { get; private set; } = total;
@@ -42,50 +44,78 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
 
     public IEnumerable<ReadStep> Run(PinnedView? view, RecordSink sink)
     {
-        ReadOnlyMemory<byte> start = request.Key.Memory;
-        for (long counted = 0; Total < 0;)
+        if (Total < 0)
         {
-            using RangeFindings findings = store.FindSlice(view, new RangeQuery { Range = From(start), Before = before, CountOnly = true });
-            counted += findings.Existing;
-            if (findings.Next is null)
-                Total = counted;
-            start = findings.Next;
-            yield return new ReadStep(findings.Visited);
+            foreach (ReadStep step in Count(view))
+                yield return step;
         }
 
         (Found, More) = (0, false);
         if (request.CountOnly || Total == 0)
             yield break;
-        foreach (ReadStep step in RangeReader.IsInKeyOrder(request) ? InKeyOrder(view, sink) : Sorted(view, sink))
+        foreach (ReadStep step in request.SortTarget == SortTarget.Key ? InKeyOrder(view, sink) : Sorted(view, sink))
             yield return step;
     }
 
-    private KeyRange From(ReadOnlyMemory<byte> start) => KeyRange.Of(start.Span, _end.Span);
+    private KeyRange From(ReadOnlySpan<byte> start) => KeyRange.Of(start, _end.Span);
 
-    private RangeFindings FindSlice(PinnedView? view, ReadOnlyMemory<byte> start, long limit, bool withDetails) => store.FindSlice(
+    /// <summary>The keys that are left when a slice has ended at <paramref name="next"/>; all keys if that is null.</summary>
+    private KeyRange Rest(byte[]? next)
+    {
+        KeyRange all = From(request.Key.Span);
+        if (next is null)
+            return all;
+        return _isDescending ? all.Until(next) : all.From(next);
+    }
+
+    private RangeFindings FindSlice(PinnedView? view, byte[]? next, long limit, bool withDetails) => store.FindSlice(
         view,
-        new RangeQuery { Range = From(start), Before = before, Limit = limit, Filter = RevisionFilter.Of(request), WithDetails = withDetails });
+        new RangeQuery { Range = Rest(next), Before = before, Limit = limit, Filter = RevisionFilter.Of(request), WithDetails = withDetails, IsDescending = _isDescending });
+
+    /// <summary>Counts the range, or the keys by which a known range is larger.</summary>
+    private IEnumerable<ReadStep> Count(PinnedView? view)
+    {
+        KnownCount? larger = FindLarger();
+        long counted = 0;
+        for (byte[]? next = larger?.Start ?? request.Key.ToByteArray(); next is not null;)
+        {
+            CountedSlice slice = store.CountSlice(view, larger is null ? From(next) : From(next).Until(request.Key.Span), before);
+            counted += slice.Count;
+            next = slice.Next;
+            yield return new ReadStep(slice.Visited);
+        }
+
+        Total = larger is null ? counted : larger.Count - counted;
+        store.RecentCounts.Add(before, request.Key.Span, _end.Span, Total);
+    }
+
+    /// <summary>Finds a known range around this one, unless the difference has more keys than this one.</summary>
+    private KnownCount? FindLarger()
+    {
+        ReadOnlySpan<byte> start = request.Key.Span;
+        if (store.RecentCounts.FindAround(before, start, _end.Span) is not { } larger)
+            return null;
+        return store.CountLive(From(larger.Start).Until(start)) <= store.CountLive(From(start)) ? larger : null;
+    }
 
     private IEnumerable<ReadStep> InKeyOrder(PinnedView? view, RecordSink sink)
     {
-        ReadOnlyMemory<byte> start = request.Key.Memory;
         long first = sink.Length;
-        while (true)
+        byte[]? next = null;
+        do
         {
-            byte[]? next = AddSlice(view, sink, start, first, out int visited, out long bytes);
+            next = AddSlice(view, sink, next, first, out int visited, out long bytes);
             yield return new ReadStep(visited, bytes);
-            if (next is null)
-                yield break;
-            start = next;
         }
+        while (next is not null);
     }
 
     /// <returns>The key to go on at; null at the end.</returns>
-    private byte[]? AddSlice(PinnedView? view, RecordSink sink, ReadOnlyMemory<byte> start, long firstLength, out int visited, out long bytes)
+    private byte[]? AddSlice(PinnedView? view, RecordSink sink, byte[]? next, long firstLength, out int visited, out long bytes)
     {
         // One key beyond the limit is looked for, to tell whether there are more.
         long left = request.Limit > 0 ? Math.Min(request.Limit, int.MaxValue) - Found : int.MaxValue;
-        using RangeFindings findings = FindSlice(view, start, left + 1, withDetails: false);
+        using RangeFindings findings = FindSlice(view, next, left + 1, withDetails: false);
         using BackendRead read = store.OpenRead(view);
         (visited, bytes) = (findings.Visited, 0);
         for (int i = 0; i < findings.Count; i++)
@@ -109,7 +139,10 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
             RangeReader.AddRecord(sink, request, record);
             bytes += Math.Max(record.Length, sink.Length - length);
             if (bytes >= sink.StepBytesMax && i + 1 < findings.Count)
-                return After(store.KeyOf(record, findings.RevisionAt(i)));
+            {
+                ReadOnlySpan<byte> key = store.KeyOf(record, findings.RevisionAt(i));
+                return _isDescending ? key.ToArray() : After(key);
+            }
         }
 
         return findings.Next;

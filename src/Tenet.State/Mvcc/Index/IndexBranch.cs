@@ -4,18 +4,19 @@ namespace Tenet.State.Mvcc.Index;
 
 /// <summary>
 /// An inner node of the index. Child i contains the keys from separator i−1 (inclusive) to separator i. The number of live keys below each
-/// child is stored beside it.
+/// child is stored beside it, with the revision since which that number holds.
 /// </summary>
 internal sealed class IndexBranch
 {
     public const int Capacity = 64;
 
-    /// <summary>What a branch and its four arrays take on the heap, without the separators.</summary>
-    public const int Bytes = 64 + 4 * 24 + Capacity * (3 * sizeof(long) + sizeof(int));
+    /// <summary>What a branch and its five arrays take on the heap, without the separators.</summary>
+    public const int Bytes = 72 + 5 * 24 + Capacity * (4 * sizeof(long) + sizeof(int));
 
     private readonly object[] _children = new object[Capacity];
     private readonly byte[][] _separators = new byte[Capacity][];
     private readonly int[] _live = new int[Capacity];
+    private readonly long[] _turnover = new long[Capacity];
 
     // Eight bytes of each separator, after the prefix that all share. They decide most comparisons without a visit to the separator's memory.
     private readonly ulong[] _heads = new ulong[Capacity];
@@ -31,6 +32,18 @@ internal sealed class IndexBranch
     public int LiveAt(int index) => _live[index];
 
     public void AddLive(int index, int change) => _live[index] += change;
+
+    /// <summary>No key below a child was created or deleted after this revision. Updates do not raise it, and compactions need not lower it.</summary>
+    public long TurnoverAt(int index) => _turnover[index];
+
+    public void RaiseTurnover(int index, long revision) => _turnover[index] = Math.Max(_turnover[index], revision);
+
+    /// <summary>Computes <see cref="TurnoverAt"/> and <see cref="HasChangesAt"/> from the content of a child.</summary>
+    public void Summarize(int index)
+    {
+        _turnover[index] = _children[index] is IndexBranch branch ? branch.LastTurnover() : ((IndexLeaf)_children[index]).ForReading().LastTurnover();
+        RefreshChanges(index);
+    }
 
     /// <summary>True if a key below a child has a history or is deleted.</summary>
     public bool HasChangesAt(int index) => _changed[index];
@@ -61,6 +74,13 @@ internal sealed class IndexBranch
         return low;
     }
 
+    /// <summary>Finds the child whose range contains the keys just before a key.</summary>
+    public int FindBefore(ReadOnlySpan<byte> key)
+    {
+        int index = Find(key);
+        return index > 0 && key.SequenceEqual(_separators[index - 1]) ? index - 1 : index;
+    }
+
     public int LiveBefore(int index)
     {
         int live = 0;
@@ -82,6 +102,7 @@ internal sealed class IndexBranch
         int at = index + 1;
         Array.Copy(_children, at, _children, at + 1, Count - at);
         Array.Copy(_live, at, _live, at + 1, Count - at);
+        Array.Copy(_turnover, at, _turnover, at + 1, Count - at);
         Array.Copy(_separators, index, _separators, at, Count - at);
         Array.Copy(_heads, index, _heads, at, Count - at);
         (_children[at], _live[at], _separators[index]) = (child, live, separator);
@@ -91,16 +112,18 @@ internal sealed class IndexBranch
         else
             RefreshHeads();
         _changed.Insert(at);
-        RefreshChanges(index);
-        RefreshChanges(at);
+        Summarize(index);
+        Summarize(at);
     }
 
     /// <summary>Removes a child (not the first). Its range is added to the one before it.</summary>
     public void Remove(int index)
     {
         Count--;
+        RaiseTurnover(index - 1, _turnover[index]);
         Array.Copy(_children, index + 1, _children, index, Count - index);
         Array.Copy(_live, index + 1, _live, index, Count - index);
+        Array.Copy(_turnover, index + 1, _turnover, index, Count - index);
         Array.Copy(_separators, index, _separators, index - 1, Count - index);
         _children[Count] = null!;
         _separators[Count - 1] = null!;
@@ -117,6 +140,7 @@ internal sealed class IndexBranch
         int moved = Count - index;
         Array.Copy(_children, index, right._children, 0, moved);
         Array.Copy(_live, index, right._live, 0, moved);
+        Array.Copy(_turnover, index, right._turnover, 0, moved);
         Array.Copy(_separators, index, right._separators, 0, moved - 1);
         Array.Clear(_children, index, moved);
         Array.Clear(_separators, index - 1, moved);
@@ -133,6 +157,7 @@ internal sealed class IndexBranch
         _separators[Count - 1] = separator;
         Array.Copy(right._children, 0, _children, Count, right.Count);
         Array.Copy(right._live, 0, _live, Count, right.Count);
+        Array.Copy(right._turnover, 0, _turnover, Count, right.Count);
         Array.Copy(right._separators, 0, _separators, Count, right.Count - 1);
         _changed.Append(Count, right._changed);
         Count += right.Count;
@@ -140,6 +165,14 @@ internal sealed class IndexBranch
     }
 
     public byte[] SeparatorAfter(int index) => _separators[index];
+
+    private long LastTurnover()
+    {
+        long last = 0;
+        for (int i = 0; i < Count; i++)
+            last = Math.Max(last, _turnover[i]);
+        return last;
+    }
 
     private int SharedPrefixLength() => Count < 2 ? 0 : _separators[0].AsSpan().CommonPrefixLength(_separators[Count - 2]);
 

@@ -45,6 +45,19 @@ internal sealed partial class IndexLeaf
 
     public int LiveBefore(int index) => index - _deleted.CountBefore(index);
 
+    /// <summary>Gets the index of the first key in a range, and the index after the last. The range is not a single key.</summary>
+    public (int Start, int End) PlacesOf(KeyRange range) =>
+        (range.Start.IsEmpty ? 0 : _keys.Find(range.Start).Index, range.IsUnbounded ? Count : _keys.Find(range.End).Index);
+
+    /// <summary>Finds the last revision at which one of its keys was created or deleted.</summary>
+    public long LastTurnover()
+    {
+        long last = 0;
+        for (int i = 0; i < Count; i++)
+            last = Math.Max(last, this[i].Turnover);
+        return last;
+    }
+
     public void Set(int index, in KeyEntry entry)
     {
         _versions.Set(index, entry.Last);

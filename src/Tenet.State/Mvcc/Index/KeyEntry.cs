@@ -28,6 +28,9 @@ internal struct KeyEntry(KeyVersion last, bool deleted, KeyHistory? older)
     /// <summary>The memory of its history.</summary>
     public readonly long HistoryBytes => History?.Bytes ?? 0;
 
+    /// <summary>The revision from which on the index has the key as existing, or as deleted.</summary>
+    public readonly long Turnover => IsLive && History is { } history ? RevisionAt(history.NewestStart).Main : _main;
+
     private readonly PackedRevision Packed => new(_main, _sub);
 
     /// <summary>Adds a put.</summary>
@@ -82,6 +85,10 @@ internal struct KeyEntry(KeyVersion last, bool deleted, KeyHistory? older)
         version = IsLive ? Last : default;
         return IsLive;
     }
+
+    /// <summary>True if the key existed just before a position in the history.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public readonly bool ExistsBefore(Revision before) => _main < before.Main || Turnover < before.Main ? IsLive : TryGetBefore(before, out _);
 
     /// <summary>Counts the puts and deletions up to the end of a revision.</summary>
     public readonly int CountUpTo(long at)

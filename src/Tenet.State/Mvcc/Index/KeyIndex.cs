@@ -49,9 +49,6 @@ internal sealed class KeyIndex
 
     public long AverageKeyLength => _keyBytes / Math.Max(1, KeyCount);
 
-    /// <summary>The main revision of the newest change.</summary>
-    public long LatestRevision { get; private set; }
-
     /// <summary>Adds a put. Returns the state of the key before it (the default value if it did not exist).</summary>
     public KeyVersion Put(ReadOnlySpan<byte> key, Revision revision) => Add(key, new KeyVersion(revision, revision.Main, 1), deleted: false);
 
@@ -68,7 +65,6 @@ internal sealed class KeyIndex
 
         if (!place.Found || !_deletedIn![place.Index].IsLive)
             return false;
-        LatestRevision = Math.Max(LatestRevision, revision.Main);
         Change(_deletedIn, place.Index, key.Length, revision, deleted: true);
         return true;
     }
@@ -114,14 +110,33 @@ internal sealed class KeyIndex
         return new IndexCursor(first, range.IsSingle || range.IsEmpty ? first : FindLeaf(range.End), range);
     }
 
+    /// <summary>Finds the last leaf that can have keys of a range, for reading. The range is neither empty nor a single key.</summary>
+    /// <param name="range">The range.</param>
+    /// <param name="lowerBound">Separates the leaf from those before it, and must not be changed. Empty for the first leaf.</param>
+    public IndexLeaf LastLeafOf(KeyRange range, out byte[] lowerBound)
+    {
+        object node = _root;
+        lowerBound = [];
+        while (node is IndexBranch branch)
+        {
+            int slot = range.IsUnbounded ? branch.Count - 1 : branch.FindBefore(range.End);
+            if (slot > 0)
+                lowerBound = branch.SeparatorAfter(slot - 1);
+            node = branch.ChildAt(slot);
+        }
+
+        return ((IndexLeaf)node).ForReading();
+    }
+
     /// <summary>Gets the number of existing keys in a range.</summary>
-    public int CountLive(KeyRange range)
+    public int CountLive(KeyRange range) => Count(range, new Revision(long.MaxValue, long.MaxValue), int.MaxValue).Count;
+
+    /// <summary>Counts the keys that a range had just before a position in the history. It visits about <paramref name="limit"/> keys at most.</summary>
+    public CountedSlice Count(KeyRange range, Revision before, int limit)
     {
         if (range.IsSingle)
-            return TryGet(range.Start, long.MaxValue, out _) ? 1 : 0;
-        if (range.IsEmpty)
-            return 0;
-        return (range.IsUnbounded ? LiveCount : LiveBefore(range.End)) - LiveBefore(range.Start);
+            return new CountedSlice(TryGetBefore(range.Start, before, out _) ? 1 : 0, Visited: 1, Next: null);
+        return range.IsEmpty ? default : new CountWalk(before, limit).Run(_root, range);
     }
 
     /// <summary>
@@ -210,13 +225,16 @@ internal sealed class KeyIndex
         return ((IndexLeaf)node).ForWriting();
     }
 
-    private void AddLive(int change)
+    private void AddLive(int change, long revision)
     {
         if (change == 0)
             return;
         LiveCount += change;
         for (int i = 0; i < _depth; i++)
+        {
             _path[i].AddLive(_slots[i], change);
+            _path[i].RaiseTurnover(_slots[i], revision);
+        }
     }
 
     private void MarkChanged()
@@ -225,25 +243,9 @@ internal sealed class KeyIndex
             _path[i].MarkChanged(_slots[i]);
     }
 
-    private int LiveBefore(ReadOnlySpan<byte> key)
-    {
-        object node = _root;
-        int live = 0;
-        while (node is IndexBranch branch)
-        {
-            int slot = branch.Find(key);
-            live += branch.LiveBefore(slot);
-            node = branch.ChildAt(slot);
-        }
-
-        IndexLeaf leaf = ((IndexLeaf)node).ForReading();
-        return live + leaf.LiveBefore(leaf.Keys.Find(key).Index);
-    }
-
     /// <summary>Adds a put or a deletion, and returns the state before it. A key that is known takes only the revision, and counts on from its own version.</summary>
     private KeyVersion Add(ReadOnlySpan<byte> key, in KeyVersion version, bool deleted)
     {
-        LatestRevision = Math.Max(LatestRevision, version.Modified.Main);
         IndexLeaf leaf = Descend(key);
         KeyPlace place = leaf.Keys.Find(key);
         if (place.Found)
@@ -271,7 +273,7 @@ internal sealed class KeyIndex
         if (deleted)
             MarkChanged();
         else
-            AddLive(1);
+            AddLive(1, version.Modified.Main);
     }
 
     private KeyVersion Change(IndexLeaf leaf, int index, int keyLength, Revision revision, bool deleted)
@@ -291,7 +293,7 @@ internal sealed class KeyIndex
         DeletedKeyBytes -= moreLive * keyLength;
         Sample.Add(revision.Main);
         MarkChanged();
-        AddLive(moreLive);
+        AddLive(moreLive, revision.Main);
         return before;
     }
 

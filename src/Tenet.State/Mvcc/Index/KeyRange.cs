@@ -41,4 +41,7 @@ internal readonly ref struct KeyRange
 
     /// <summary>Gets the same range with another start.</summary>
     public KeyRange From(ReadOnlySpan<byte> start) => new(start, End, IsSingle, IsUnbounded);
+
+    /// <summary>Gets the keys from the same start up to before a key. Unlike in a request, no end has a special meaning.</summary>
+    public KeyRange Until(ReadOnlySpan<byte> end) => new(Start, end, single: false, unbounded: false);
 }
