@@ -157,6 +157,13 @@ public sealed class BoltBucket
         return BucketStatsWalk.Run(_tree, _transaction.Snapshot.Pages);
     }
 
+    /// <inheritdoc cref="Tree.DeleteAll"/>
+    internal void DeleteAll(AscendingKeys keys)
+    {
+        _ = Writer();
+        _tree.DeleteAll(keys);
+    }
+
     /// <summary>Merges, splits and places the nodes of this bucket at commit, after those of nested buckets.</summary>
     internal void WriteChanges(DirtyPages pages, bool isRoot)
     {

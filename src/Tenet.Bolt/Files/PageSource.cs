@@ -40,7 +40,7 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
         return new PageView(page, path, OffsetOf(id));
     }
 
-    /// <summary>Gets a branch or leaf page that the caller has just verified.</summary>
+    /// <summary>Gets a branch or leaf page without verifying it. The caller has just done that, or copies nothing from it.</summary>
     public PageView PageAgain(ulong id) => new(Unverified(id), path, OffsetOf(id));
 
     public bool HasChecksum(ulong id) => PageChecksum.IsPresent(Unverified(id));

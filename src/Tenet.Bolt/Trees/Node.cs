@@ -8,7 +8,7 @@ namespace Tenet.Bolt.Trees;
 /// </summary>
 internal sealed class Node(bool isLeaf, int capacity)
 {
-    private NodeEntry[] _entries = new NodeEntry[Math.Max(capacity, 4)];
+    private NodeEntry[] _entries = capacity == 0 ? [] : new NodeEntry[Math.Max(capacity, 4)];
 
     public bool IsLeaf => isLeaf;
 
@@ -111,6 +111,21 @@ internal sealed class Node(bool isLeaf, int capacity)
         Array.Copy(_entries, index + 1, _entries, index, Count - index);
         _entries[Count] = default;
         Shrunk = true;
+    }
+
+    /// <summary>Removes the children that are decoded and have no entries.</summary>
+    public void RemoveEmptyChildren()
+    {
+        int kept = 0;
+        for (int i = 0; i < Count; i++)
+        {
+            if (_entries[i].Child is not { Count: 0 })
+                _entries[kept++] = _entries[i];
+        }
+
+        Array.Clear(_entries, kept, Count - kept);
+        Shrunk |= kept < Count;
+        Count = kept;
     }
 
     /// <summary>Moves the entries from <paramref name="index"/> on to a new node.</summary>

@@ -221,7 +221,7 @@ internal sealed partial class Tree
                 }
                 else if (child.Count == 0)
                 {
-                    branch.RemoveAt(index);
+                    branch.RemoveEmptyChildren();
                 }
                 else if (branch.Count == 1)
                 {

@@ -466,9 +466,7 @@ public sealed partial class Backend : IDisposable
             used += length;
         }
 
-        Span<byte> key = stackalloc byte[Revision.TombstoneKeyLength];
-        foreach (StoredRevision deleted in view.Deleted)
-            bucket.Delete(key[..deleted.Write(key)]);
+        bucket.DeleteAll(new RecordKeys(view.Deleted));
     }
 
     // In the same transaction as the effects it covers: otherwise an entry would be applied twice after a crash.

@@ -78,15 +78,11 @@ public sealed class BackendRead : IDisposable
         };
     }
 
-    /// <summary>Brings the pages of some ascending records into memory.</summary>
-    internal void Load(ReadOnlySpan<StoredRevision> records)
+    /// <summary>Brings the pages that the deletion of some ascending records needs into memory.</summary>
+    internal void Load(StoredRevision[] records)
     {
-        if (_committed.Bucket(Bucket.Key) is not { } stored)
-            return;
-        PathPrefetch prefetch = Committed.PrefetchOf(stored);
-        Span<byte> key = stackalloc byte[Revision.TombstoneKeyLength];
-        foreach (StoredRevision record in records)
-            prefetch.Fetch(key[..record.Write(key)]);
+        if (_committed.Bucket(Bucket.Key) is { } stored)
+            Committed.PrefetchOf(stored).Fetch(new RecordKeys(records));
     }
 
     /// <summary>Gets the record of a revision, even if it was deleted since the last commit: the key index decides what exists.</summary>

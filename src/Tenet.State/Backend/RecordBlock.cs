@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Tenet.State.Mvcc;
 
 namespace Tenet.State.Backends;
@@ -72,6 +73,7 @@ internal sealed class RecordBlock
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Revision RevisionAt(int index)
     {
         int at = index * RowWidth;
@@ -100,11 +102,11 @@ internal sealed class RecordBlock
     {
         for (int i = 0; i < Count; i++)
         {
-            RecordRow row = this[i];
-            while (!except.IsEmpty && except[0].Revision < row.Revision)
+            Revision revision = RevisionAt(i);
+            while (!except.IsEmpty && except[0].Revision < revision)
                 except = except[1..];
-            if (except.IsEmpty || except[0].Revision != row.Revision)
-                rows.Add(row);
+            if (except.IsEmpty || except[0].Revision != revision)
+                rows.Add(this[i]);
         }
     }
 
@@ -112,12 +114,14 @@ internal sealed class RecordBlock
 
     private static byte WidthOf(long value) => (byte)(sizeof(long) - BitOperations.LeadingZeroCount((ulong)value) / 8);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private long Read(int at, int width)
     {
         long word = BinaryPrimitives.ReadInt64LittleEndian(_rows.AsSpan(at));
         return width == sizeof(long) ? word : word & ((1L << (8 * width)) - 1);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Write(ref int at, long value, int width)
     {
         BinaryPrimitives.WriteInt64LittleEndian(_rows.AsSpan(at), value);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using Tenet.Foundation.Binary;
 using Tenet.State.Mvcc;
 
 namespace Tenet.State.Backends;
@@ -50,6 +51,16 @@ internal sealed class RecordBlocks
 
         index = block?.LowerBound(revision) ?? 0;
         return block is not null && block.RevisionAt(index) == revision;
+    }
+
+    /// <summary>The last revision of each block. An array is faster to search many times.</summary>
+    public Revision[] Ends()
+    {
+        Revision[] ends = LargeArrays.Create(Count, static count => new Revision[count]);
+        int place = 0;
+        foreach (Entry entry in _entries)
+            ends[place++] = entry.Last;
+        return ends;
     }
 
     /// <summary>The rows from a revision on.</summary>
@@ -134,7 +145,9 @@ internal sealed class RecordBlocks
             count += this[--first].Count;
         while (end < Count && count + this[end].Count <= RecordBlock.RowsMax)
             count += this[end++].Count;
-        if (end - first == 1 && count > 0)
+        if (rows.Count == 0 && end - first <= 2)
+            return new RecordBlocks(_entries.RemoveAt(place), _sums - this[place]);
+        if (end - first == 1)
             return Replace(place, new RecordBlock(CollectionsMarshal.AsSpan(rows)));
         rows.Clear();
         Sums sums = _sums;
@@ -145,8 +158,6 @@ internal sealed class RecordBlocks
         }
 
         ImmutableList<Entry> others = _entries.RemoveRange(first, end - first);
-        if (rows.Count == 0)
-            return new RecordBlocks(others, sums);
         RecordBlock joined = new(CollectionsMarshal.AsSpan(rows));
         return new RecordBlocks(others.Insert(first, new Entry(joined.Last, joined)), sums + joined);
     }

@@ -69,9 +69,9 @@ internal sealed class CompactionJob(long revision, long previousRevision, bool k
     {
         RecordsLeft = Math.Max(0, RecordsLeft - records);
         _takenOfFirst += records;
-        while (_deletions.TryPeek(out MarkedBlock? first) && first.Records().Count() is var count && count <= _takenOfFirst)
+        while (_deletions.TryPeek(out MarkedBlock? first) && first.Count <= _takenOfFirst)
         {
-            _takenOfFirst -= count;
+            _takenOfFirst -= first.Count;
             _deletions.Dequeue();
         }
     }

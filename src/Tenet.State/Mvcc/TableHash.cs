@@ -42,7 +42,7 @@ internal sealed class TableHash(RecordBlocks table, RecordSet? dropped, long com
     /// <returns>The cost.</returns>
     private int Add(RecordBlock block)
     {
-        BitArray? marks = dropped?.MarksOf(block);
+        BitArray? marks = dropped?.MarksAt(_next);
         bool isRecent = block.First.Main > compact && block.Last.Main <= revision;
         bool isKept = block.Last.Main < compact && marks is null && !DropsAll;
         if (isRecent || isKept)

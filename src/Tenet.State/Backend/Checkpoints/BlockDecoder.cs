@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Tenet.Foundation.Binary;
 using Tenet.State.Mvcc;
 
 namespace Tenet.State.Backends.Checkpoints;
@@ -18,50 +17,41 @@ internal sealed class BlockDecoder
 
     public StoredRevision ReadRevision()
     {
-        ReadOnlySpan<byte> bytes = _bytes.Span;
-        _main += ReadNumber(bytes);
-        long sub = ReadNumber(bytes);
+        VarintReader entry = new(_bytes.Span, _at);
+        _main += entry.Read();
+        long sub = entry.Read();
+        _at = entry.Position;
         return new StoredRevision(new Revision(_main, sub / 2), IsTombstone: sub % 2 == 1);
     }
 
     /// <summary>The summary is valid until the next call.</summary>
     public RecordSummary ReadSummary()
     {
-        ReadOnlySpan<byte> bytes = _bytes.Span;
-        return new RecordSummary
+        StoredRevision revision = ReadRevision();
+        VarintReader entry = new(_bytes.Span, _at);
+        long shared = entry.Read();
+        RecordSummary summary = new()
         {
-            Revision = ReadRevision(),
-            Key = ReadKey(bytes),
-            CreateRevision = _main - ReadNumber(bytes),
-            Version = ReadNumber(bytes),
-            Lease = ReadNumber(bytes),
-            Length = (int)ReadNumber(bytes),
-            Checksum = BinaryPrimitives.ReadUInt32LittleEndian(Take(bytes, sizeof(uint))),
+            Revision = revision,
+            Key = KeyOf(shared, entry.Take(entry.Read())),
+            CreateRevision = _main - entry.Read(),
+            Version = entry.Read(),
+            Lease = entry.Read(),
+            Length = (int)entry.Read(),
+            Checksum = BinaryPrimitives.ReadUInt32LittleEndian(entry.Take(sizeof(uint))),
         };
+        _at = entry.Position;
+        return summary;
     }
 
-    private static IOException Malformed() => new("the checkpoint has a malformed entry");
-
-    private ReadOnlySpan<byte> ReadKey(ReadOnlySpan<byte> bytes)
+    private ReadOnlySpan<byte> KeyOf(long shared, ReadOnlySpan<byte> rest)
     {
-        long shared = ReadNumber(bytes);
         if ((ulong)shared > (ulong)_key.Length)
-            throw Malformed();
-        ReadOnlySpan<byte> rest = Take(bytes, ReadNumber(bytes));
+            throw VarintReader.Malformed();
         int length = (int)shared + rest.Length;
         if (length > _key.Length)
             Array.Resize(ref _key, 2 * length);
         rest.CopyTo(_key.AsSpan((int)shared));
         return _key.AsSpan(0, length);
     }
-
-    private ReadOnlySpan<byte> Take(ReadOnlySpan<byte> bytes, long length)
-    {
-        if ((ulong)length > (ulong)(bytes.Length - _at))
-            throw Malformed();
-        _at += (int)length;
-        return bytes[(_at - (int)length).._at];
-    }
-
-    private long ReadNumber(ReadOnlySpan<byte> bytes) => Varint.TryRead(bytes, ref _at, out ulong number) ? (long)number : throw Malformed();
 }

@@ -7,6 +7,9 @@ namespace Tenet.State.Backends.Checkpoints;
 /// <summary>Encodes the entries of one block. Revision and key are stored as differences from the entry before.</summary>
 internal sealed class BlockEncoder
 {
+    /// <summary>The most that a summary takes beside its revision and key.</summary>
+    private const int NumbersBytesMax = 6 * Varint.BytesMax + sizeof(uint);
+
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private readonly ArrayBufferWriter<byte> _key = new();
     private long _main;
@@ -17,8 +20,10 @@ internal sealed class BlockEncoder
 
     public void Add(StoredRevision stored)
     {
-        AddNumber(stored.Revision.Main - _main);
-        AddNumber(stored.Revision.Sub * 2 + (stored.IsTombstone ? 1 : 0));
+        VarintWriter entry = new(_bytes.GetSpan(2 * Varint.BytesMax));
+        entry.Write(stored.Revision.Main - _main);
+        entry.Write(stored.Revision.Sub * 2 + (stored.IsTombstone ? 1 : 0));
+        _bytes.Advance(entry.Length);
         _main = stored.Revision.Main;
         Count++;
     }
@@ -27,18 +32,20 @@ internal sealed class BlockEncoder
     {
         Add(summary.Revision);
         int shared = summary.Key.CommonPrefixLength(_key.WrittenSpan);
-        AddNumber(shared);
-        AddNumber(summary.Key.Length - shared);
-        _bytes.Write(summary.Key[shared..]);
         _key.ResetWrittenCount();
-        _key.Write(summary.Key);
+        summary.Key.CopyTo(_key.GetSpan(summary.Key.Length));
+        _key.Advance(summary.Key.Length);
 
-        AddNumber(_main - summary.CreateRevision);
-        AddNumber(summary.Version);
-        AddNumber(summary.Lease);
-        AddNumber(summary.Length);
-        BinaryPrimitives.WriteUInt32LittleEndian(_bytes.GetSpan(sizeof(uint)), summary.Checksum);
-        _bytes.Advance(sizeof(uint));
+        VarintWriter entry = new(_bytes.GetSpan(summary.Key.Length - shared + NumbersBytesMax));
+        entry.Write(shared);
+        entry.Write(summary.Key.Length - shared);
+        entry.Write(summary.Key[shared..]);
+        entry.Write(_main - summary.CreateRevision);
+        entry.Write(summary.Version);
+        entry.Write(summary.Lease);
+        entry.Write(summary.Length);
+        BinaryPrimitives.WriteUInt32LittleEndian(entry.Take(sizeof(uint)), summary.Checksum);
+        _bytes.Advance(entry.Length);
     }
 
     /// <summary>Ends the block, which is valid until the next entry is added.</summary>
@@ -50,6 +57,4 @@ internal sealed class BlockEncoder
         (_main, Count) = (0, 0);
         return block;
     }
-
-    private void AddNumber(long number) => _bytes.Advance(Varint.Write(_bytes.GetSpan(Varint.BytesMax), (ulong)number));
 }

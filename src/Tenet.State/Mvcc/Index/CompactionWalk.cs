@@ -22,6 +22,10 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
     private int _visited;
     private long _goneBytes;
 
+    // The run of keys in this leaf that is not in Gone yet.
+    private int _runEnd;
+    private int _runCount;
+
     /// <summary>True if a revision at or before that of the compaction is kept.</summary>
     public bool AnyKept { get; set; }
 
@@ -29,11 +33,12 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
     public byte[]? Next { get; private set; }
 
     /// <summary>The keys of which nothing remains. The caller removes them.</summary>
-    public List<byte[]> Gone { get; } = [];
+    public List<GoneRun> Gone { get; } = [];
 
     /// <summary>The memory that pruning has freed in leaves.</summary>
     public long FreedLeafBytes { get; private set; }
 
+    /// <summary>The same for histories, with those of <see cref="Gone"/>.</summary>
     public long FreedHistoryBytes { get; private set; }
 
     /// <summary>Visits the keys below a node from <paramref name="start"/> on.</summary>
@@ -65,12 +70,33 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
                 continue;
             if (_visited++ >= limit || _goneBytes > GoneBytesMax)
             {
+                EndRun(leaf);
                 Next = _keys.KeyAt(leaf, index).ToArray();
                 return;
             }
 
             VisitKey(leaf, index);
         }
+
+        EndRun(leaf);
+    }
+
+    private void AddToRun(IndexLeaf leaf, int index)
+    {
+        if (index != _runEnd)
+            EndRun(leaf);
+        _runEnd = index + 1;
+        _runCount++;
+    }
+
+    private void EndRun(IndexLeaf leaf)
+    {
+        if (_runCount == 0)
+            return;
+        byte[] last = _keys.KeyAt(leaf, _runEnd - 1).ToArray();
+        Gone.Add(new GoneRun(last, _runCount));
+        _goneBytes += last.Length;
+        _runCount = 0;
     }
 
     private void VisitKey(IndexLeaf leaf, int index)
@@ -86,8 +112,8 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
             return;
         if (choice.RemoveKey)
         {
-            Gone.Add(_keys.KeyAt(leaf, index).ToArray());
-            _goneBytes += Gone[^1].Length;
+            FreedHistoryBytes += entry.HistoryBytes;
+            AddToRun(leaf, index);
             return;
         }
 
@@ -98,3 +124,6 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
         FreedHistoryBytes += historyBefore - entry.HistoryBytes;
     }
 }
+
+/// <summary>Neighbouring keys of one leaf. A compaction joins leaves and splits none, so they stay neighbours.</summary>
+internal readonly record struct GoneRun(byte[] LastKey, int Count);

@@ -78,13 +78,21 @@ internal sealed partial class IndexLeaf
         _deleted[place.Index] = deleted;
     }
 
-    public void Remove(in KeyPlace place, ReadOnlySpan<byte> key)
+    /// <returns>The length of the removed keys.</returns>
+    public long Remove(GoneRun run)
     {
-        RemoveHistory(place.Index);
-        _keys.Remove(place, key);
-        _versions.Remove(place.Index);
-        _withHistory.Remove(place.Index);
-        _deleted.Remove(place.Index);
+        KeyPlace last = _keys.Find(run.LastKey);
+        int first = last.Index + 1 - run.Count;
+        Invariant.That(last.Found && first >= 0 && LiveBefore(first) == LiveBefore(last.Index + 1), $"only keys that are deleted leave the index");
+        for (int index = last.Index; index >= first; index--)
+        {
+            RemoveHistory(index);
+            _withHistory.Remove(index);
+            _deleted.Remove(index);
+        }
+
+        _versions.Remove(first, run.Count);
+        return _keys.Remove(first, run.Count, run.LastKey);
     }
 
     /// <summary>Moves the second half of the keys into a new leaf after this one. The separator is the shortest key between the two.</summary>
@@ -122,6 +130,16 @@ internal sealed partial class IndexLeaf
         Next = right.Next;
         if (right.Count == 0)
             return;
+        if (Count == 0)
+        {
+            (_keys, _versions, _histories) = (right._keys, right._versions, right._histories);
+            (_deleted, _withHistory) = (right._deleted, right._withHistory);
+
+            // A spill may still visit the other leaf, which must not see these arrays change.
+            (right._keys, right._versions, right._histories, right._withHistory) = (new([], 0), new(), [], default);
+            return;
+        }
+
         _keys.Append(right._keys);
         for (int i = 0; i < right.Count; i++)
         {

@@ -155,8 +155,8 @@ internal sealed class KeyIndex
         anyKept = walk.AnyKept;
         Bytes -= walk.FreedLeafBytes + walk.FreedHistoryBytes;
         HistoryBytes -= walk.FreedHistoryBytes;
-        foreach (byte[] key in walk.Gone)
-            Remove(key);
+        foreach (GoneRun run in walk.Gone)
+            Remove(run);
         if (walk.Next is null)
             Sample.DropUpTo(at);
         return walk.Next;
@@ -337,18 +337,15 @@ internal sealed class KeyIndex
         branch.InsertAfter(slot, separator, child, live);
     }
 
-    private void Remove(ReadOnlySpan<byte> key)
+    private void Remove(GoneRun run)
     {
-        IndexLeaf leaf = Descend(key);
-        KeyPlace place = leaf.Keys.Find(key);
-        Invariant.That(place.Found && !leaf[place.Index].IsLive, $"only a key that is deleted leaves the index");
-        long bytesBefore = leaf.Bytes + leaf[place.Index].HistoryBytes;
-        HistoryBytes -= leaf[place.Index].HistoryBytes;
-        DeletedKeyBytes -= key.Length;
-        leaf.Remove(place, key);
+        IndexLeaf leaf = Descend(run.LastKey);
+        long bytesBefore = leaf.Bytes;
+        long keyBytes = leaf.Remove(run);
         Bytes += leaf.Bytes - bytesBefore;
-        KeyCount--;
-        _keyBytes -= key.Length;
+        KeyCount -= run.Count;
+        _keyBytes -= keyBytes;
+        DeletedKeyBytes -= keyBytes;
         for (int level = _depth - 1; level >= 0; level--)
             _path[level].RefreshChanges(_slots[level]);
         for (int level = _depth - 1; level >= 0; level--)

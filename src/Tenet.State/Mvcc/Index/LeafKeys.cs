@@ -85,22 +85,35 @@ internal struct LeafKeys(byte[] bytes, int end)
         suffix.CopyTo(WriteHeader(space, place.SharedBefore, suffix.Length));
     }
 
-    public void Remove(in KeyPlace place, ReadOnlySpan<byte> key)
+    /// <summary>Removes keys from an index on, and returns their length.</summary>
+    public long Remove(int index, int count, ReadOnlySpan<byte> lastKey)
     {
-        Stored gone = Read(_bytes, place.Offset);
-        if (gone.End == _end)
+        int start = 0;
+        for (int i = 0; i < index; i++)
+            start = Read(_bytes, start).End;
+        (int end, int shared, long keyBytes) = (start, int.MaxValue, 0);
+        for (int i = 0; i < count; i++)
         {
-            Splice(place.Offset, _end - place.Offset, 0);
-            return;
+            Stored gone = Read(_bytes, end);
+            shared = Math.Min(shared, gone.Shared);
+            keyBytes += gone.Shared + gone.Length;
+            end = gone.End;
         }
 
-        // The next key takes over the bytes that it shares only with the removed one.
-        Stored next = Read(_bytes, gone.End);
-        int shared = Math.Min(gone.Shared, next.Shared);
-        ReadOnlySpan<byte> taken = key[shared..next.Shared];
+        if (end == _end)
+        {
+            Splice(start, end - start, 0);
+            return keyBytes;
+        }
+
+        // The next key takes over the bytes that it shares only with removed ones.
+        Stored next = Read(_bytes, end);
+        shared = Math.Min(shared, next.Shared);
+        ReadOnlySpan<byte> taken = lastKey[shared..next.Shared];
         int length = taken.Length + next.Length;
-        Span<byte> space = Splice(place.Offset, next.Start - place.Offset, HeaderSize(shared, length) + taken.Length);
+        Span<byte> space = Splice(start, next.Start - start, HeaderSize(shared, length) + taken.Length);
         taken.CopyTo(WriteHeader(space, shared, length));
+        return keyBytes;
     }
 
     /// <summary>Takes away the keys from one of them on, and returns them.</summary>

@@ -62,10 +62,10 @@ internal struct LeafVersions()
         Write(index, version);
     }
 
-    public void Remove(int index)
+    public void Remove(int index, int count)
     {
-        LeafBuffer.Splice(ref _rows, Used, index * _widths.Row, _widths.Row, 0);
-        _count--;
+        LeafBuffer.Splice(ref _rows, Used, index * _widths.Row, count * _widths.Row, 0);
+        _count -= count;
     }
 
     /// <summary>Takes away the rows from an index on, and returns them.</summary>
