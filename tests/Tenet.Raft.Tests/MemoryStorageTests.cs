@@ -21,6 +21,7 @@ public sealed class MemoryStorageTests
             ulong next = storage.LastIndex + 1;
             storage.Append([.. Enumerable.Range(0, 1 + random.Next(20)).Select(offset => EntryAt(next + (ulong)offset))]);
             ulong applied = storage.LastIndex - Math.Min((ulong)random.Next(10), storage.LastIndex - next);
+            storage.MoveApplied(applied);
             storage.CreateSnapshot(applied, alone, default);
             storage.Compact(applied - Math.Min(applied, (ulong)random.Next(20) + 150));
 
@@ -36,7 +37,7 @@ public sealed class MemoryStorageTests
 
     private static Entry EntryAt(ulong index)
     {
-        byte[] data = new byte[(index % 7) switch { 0 => 0, 1 => 16_380 + (int)(index % 9), _ => (int)(index * 977 % 6_000) }];
+        byte[] data = new byte[(index % 7) switch { 0 => 0, 1 => 32_764 + (int)(index % 9), _ => (int)(index * 977 % 6_000) }];
         data.AsSpan().Fill((byte)(index % 251));
         return new Entry(1, index, EntryType.Normal, data);
     }

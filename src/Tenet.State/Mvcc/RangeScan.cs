@@ -18,6 +18,9 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
     private readonly ReadOnlyMemory<byte> _end = EndOf(request.Key.Span, request.RangeEnd.Memory);
     private readonly bool _isDescending = request is { SortTarget: SortTarget.Key, SortOrder: SortOrder.Descend };
 
+    /// <summary>The mean size of the last slice's records. A step looks for no more keys than it is likely to read.</summary>
+    private long _usualBytes = 1;
+
     /// <summary>The number of keys in the range, regardless of limit and filters. Known after a run.</summary>
     public long Total { get; private set; } = total;
 
@@ -115,7 +118,9 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
     {
         // One key beyond the limit is looked for, to tell whether there are more.
         long left = request.Limit > 0 ? Math.Min(request.Limit, int.MaxValue) - Found : int.MaxValue;
-        using RangeFindings findings = FindSlice(view, next, left + 1, withDetails: false);
+        bool needsOnlySizes = sink.Output is null && !request.KeysOnly;
+        long fitting = needsOnlySizes ? left : sink.StepBytesMax / _usualBytes;
+        using RangeFindings findings = FindSlice(view, next, Math.Min(left, fitting) + 1, withDetails: false);
         using BackendRead read = store.OpenRead(view);
         (visited, bytes) = (findings.Visited, 0);
         for (int i = 0; i < findings.Count; i++)
@@ -127,7 +132,7 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
             }
 
             Found++;
-            if (sink.Output is null && !request.KeysOnly && read.FindSize(findings.RevisionAt(i)) is { } size)
+            if (needsOnlySizes && read.FindSize(findings.RevisionAt(i)) is { } size)
             {
                 sink.Count(size);
                 continue;
@@ -138,6 +143,7 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
             long length = sink.Length;
             RangeReader.AddRecord(sink, request, record);
             bytes += Math.Max(record.Length, sink.Length - length);
+            _usualBytes = 1 + bytes / (i + 1);
             if (bytes >= sink.StepBytesMax && i + 1 < findings.Count)
             {
                 ReadOnlySpan<byte> key = store.KeyOf(record, findings.RevisionAt(i));
