@@ -11,10 +11,11 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|kubernetes|fleet|rotation|audit|single|cluster|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
+        usage: ./dev bench [footprint|kubernetes|large|fleet|rotation|audit|single|cluster|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
+          large            objects of 15 KB and bulk work, beside etcd, an earlier Tenet, and the floor of each figure; its options are at the end
           fleet            thousands of agents, each with a TLS connection, a lease, a key and a watch; its options are at the end
           rotation         a change of CA on three members of Tenet under that load; it fails if a call does
           audit            that load on three members with an audit log beside three without; --only 200, 1000, full or strict
@@ -62,6 +63,18 @@ internal sealed class BenchOptions
                            quotas and upkeep (Tenet alone, with and without them)
           --objects N      how many objects are many (default 400000)
           --seconds N      how long each load is measured (default 30)
+
+        large takes --tenet, --tenetctl, --directory, --repetitions, --quick (one repetition with less data), and:
+
+          --servers A,B    some of etcd, earlier (Tenet of commit 9f33e778), tenet and floor
+          --earlier FILE   the earlier native program, instead of building it. Its tenetctl is ../tenetctl/tenetctl, and is left out if there is none
+          --only A,B       some of the parts: updates (with memory and compaction), paced (2 KB at 200/s), list, stream, get, snapshot, join,
+                           questions (three narrow calls among --keys, default 1000000, and among a tenth), deleted (a compaction of --keys, default 500000).
+                           Two parts run only when named: start (--keys, default 10000000; takes --keep) and huge (Tenet alone with --megabytes,
+                           default 30000, and with a tenth). Both give Tenet --limit MiB (default 2048)
+          --members A,B    1, 3 or both for the updates (default 1,3)
+          --objects N      how many objects a snapshot has, at least 20000 (default 60000)
+          --seconds N      how long updates are measured at least (default 8). Reads take an eighth of it
 
         fleet takes --servers, --tenet, --directory, and:
 
@@ -155,6 +168,9 @@ internal sealed class BenchOptions
     /// <summary>The build of its tool for files.</summary>
     public string TenetUtl => Path.GetFullPath(_values.GetValueOrDefault("tenetutl", "artifacts/publish/tenetutl/tenetutl"));
 
+    /// <summary>The earlier build that large objects are compared with; null to build it.</summary>
+    public string? Earlier => _values.TryGetValue("earlier", out string? path) ? Path.GetFullPath(path) : null;
+
     private bool Quick => _values.ContainsKey("quick");
 
     /// <summary>Parses the command line; returns null if it is invalid.</summary>
@@ -165,12 +181,12 @@ internal sealed class BenchOptions
         {
             string name = arguments[i].TrimStart('-');
             if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive"
-                or "cold" or "keys" or "quiet" or "history" or "client" or "overload" or "fleet")
+                or "cold" or "keys" or "quiet" or "history" or "client" or "overload" or "fleet" or "large")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "keep" or "heap-limit")
                 options._values[name] = "";
             else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "rate" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
-                or "members" or "value-bytes" or "leases" or "limit" or "agents" or "objects" or "changes" && i + 1 < arguments.Length)
+                or "members" or "value-bytes" or "leases" or "limit" or "agents" or "objects" or "changes" or "earlier" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else
                 return null;
@@ -185,7 +201,7 @@ internal sealed class BenchOptions
 
     /// <summary>The group with every option that changes what is measured, in alphabetical order. It names the run's table in the manual.</summary>
     public string Command(string group) => string.Join(' ', _values
-        .Where(static option => option.Key is not ("keep" or "tenet" or "tenetctl" or "tenetutl" or "directory"))
+        .Where(static option => option.Key is not ("keep" or "earlier" or "tenet" or "tenetctl" or "tenetutl" or "directory"))
         .Select(static option => $"--{option.Key} {option.Value}".TrimEnd())
         .Order(StringComparer.Ordinal)
         .Prepend(group));
@@ -194,9 +210,13 @@ internal sealed class BenchOptions
 
     public int Limit(int standard) => Number("limit", standard);
 
+    public int Size(string name, int standard, int quick) => Number(name, Quick ? quick : standard);
+
     public bool WantsServer(string name) => Wants("servers", name.Split(' ')[0].ToLowerInvariant());
 
     public bool WantsScenario(string name) => Wants("only", name);
+
+    public bool NamesScenario(string name) => _values.ContainsKey("only") && WantsScenario(name);
 
     public bool WantsMembers(int count) => Wants("members", count.ToString(CultureInfo.InvariantCulture));
 

@@ -6,14 +6,17 @@ namespace Tenet.Bench;
 internal static partial class ProcessorClock
 {
     private const int ScheduledTime = 2;
+    private const int ThisThread = 3;
 
     public static TimeSpan Read(int process)
     {
         // As clock_getcpuclockid(3) makes the clock's number.
         if (Read(~process << 3 | ScheduledTime, out Time time) != 0)
             throw new InvalidOperationException($"process {process} has ended");
-        return TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromMicroseconds(time.Nanoseconds / 1000.0);
+        return time.Span;
     }
+
+    public static TimeSpan ReadThisThread() => Read(ThisThread, out Time time) == 0 ? time.Span : throw new InvalidOperationException("this thread has no clock");
 
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     private static partial int Read(int clock, out Time time);
@@ -23,5 +26,7 @@ internal static partial class ProcessorClock
     {
         public long Seconds;
         public long Nanoseconds;
+
+        public readonly TimeSpan Span => TimeSpan.FromSeconds(Seconds) + TimeSpan.FromMicroseconds(Nanoseconds / 1000.0);
     }
 }

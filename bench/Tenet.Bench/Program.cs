@@ -3,6 +3,7 @@ using Tenet.Bench.Capacity;
 using Tenet.Bench.Cluster;
 using Tenet.Bench.Fleet;
 using Tenet.Bench.Kubernetes;
+using Tenet.Bench.Large;
 using Tenet.Bench.Overload;
 using Tenet.Bench.Pages;
 
@@ -52,6 +53,7 @@ Task<Report> RunAsync(string group, ResultTable table) => group switch
     "quiet" => new QuietBench(options, wanted, table).RunAsync(),
     "cluster" => new ClusterBench(options, wanted, table).RunAsync(),
     "kubernetes" => new KubernetesBench(options, wanted, table).RunAsync(),
+    "large" => LargeBench.RunAsync(options, etcd, tenet),
     "fleet" => new FleetBench(options, wanted, table).RunAsync(),
     "rotation" => new RotationBench(options, tenet, table).RunAsync(),
     "audit" => new AuditBench(options, tenet, table).RunAsync(),

@@ -86,7 +86,7 @@ internal sealed class ResultTable(string[] servers)
         return double.IsFinite(ratio) ? ratio.ToString("0.00", CultureInfo.InvariantCulture) : "–";
     }
 
-    private double? Median(string server, string metric)
+    public double? Median(string server, string metric)
     {
         if (!_values.TryGetValue((server, metric), out List<double>? values))
             return null;
@@ -94,7 +94,7 @@ internal sealed class ResultTable(string[] servers)
         return (ordered[(ordered.Length - 1) / 2] + ordered[ordered.Length / 2]) / 2;
     }
 
-    private static string Show(double? value, string unit) => value is { } known
+    public static string Show(double? value, string unit) => value is { } known
         ? known.ToString(known switch { >= 100 => "#,0", >= 10 => "0.#", >= 1 => "0.##", _ => "0.###" }, CultureInfo.InvariantCulture) + (unit is "" or ['/', ..] ? "" : " ") + unit
         : "–";
 }

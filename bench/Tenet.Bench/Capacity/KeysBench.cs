@@ -72,10 +72,11 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
         await AwaitAppliedAsync(follower, ahead.RaftIndex);
     }
 
-    private static async Task RequireSnapshotAsync(BenchServer follower)
+    /// <summary>Fails unless the member with these metrics has received a snapshot.</summary>
+    public static async Task RequireSnapshotAsync(string url)
     {
         using HttpClient http = new();
-        string metrics = await http.GetStringAsync(new Uri($"{BenchServer.Url(follower.Port)}/metrics"));
+        string metrics = await http.GetStringAsync(new Uri($"{url}/metrics"));
         if (!metrics.Split('\n').Any(static line => line.StartsWith("etcd_network_snapshot_receive_success{", StringComparison.Ordinal) && line is not [.., ' ', '0']))
             throw new InvalidOperationException("the follower caught up without a snapshot; it must miss more updates");
     }
@@ -142,7 +143,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
         await _objects.UpdateAsync(leader.Port, MissedUpdates);
         using BenchServer follower = Start("follower", _followerUrl, joins: true);
         await MeasureAsync("a follower starts with them and installs a snapshot", [follower, leader], () => CatchUpAsync(follower, leader));
-        await RequireSnapshotAsync(follower);
+        await RequireSnapshotAsync(BenchServer.Url(follower.Port));
     }
 
     /// <summary>Notes the time of the work and the peak memory of the largest member, and checks the answers of the first.</summary>
@@ -162,16 +163,12 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
     private async Task WatchMemoryAsync(string step, BenchServer[] members, Func<Task> work)
     {
         MemberGuard guard = new(members, double.PositiveInfinity);
-        using CancellationTokenSource stop = new();
-        Task watching = guard.RunAsync(stop.Token);
         try
         {
-            await work();
+            await guard.RunBesideAsync(work());
         }
         finally
         {
-            await stop.CancelAsync();
-            await watching;
             Note($"{step}, peak memory", $"{guard.PeakMebibytes:#,0} MiB", $"at most {options.ManyKeysLimit} MiB");
         }
     }

@@ -15,7 +15,6 @@ internal sealed class ApiServer : IDisposable
 
     private const string TxnPath = "/etcdserverpb.KV/Txn";
     private const int Workers = 128;
-    private const int WatchesPerKind = 3;
 
     /// <summary>grpc-go widens a window when a quarter is used. That of a watch stays at its first size; lists make the others grow.</summary>
     private const int WatchReplenishBytes = 16 * 1024;
@@ -48,8 +47,9 @@ internal sealed class ApiServer : IDisposable
     public ApiServer(TlsCluster cluster, LoadShape shape)
     {
         _shape = shape;
-        _kinds = [.. Enumerable.Range(0, Kinds).Select(number => new ObjectKind(number, shape.Objects / Kinds, ConnectToAll(cluster)))];
-        _watches = [.. Enumerable.Range(0, Kinds * WatchesPerKind).Select(number => Connect(cluster, number % cluster.Size, "/etcdserverpb.Watch/Watch", WatchReplenishBytes))];
+        _kinds = [.. Enumerable.Range(0, Kinds).Select(number => new ObjectKind(number, shape.Objects / Kinds, shape.ValueBytes, ConnectToAll(cluster)))];
+        _watches = [.. Enumerable.Range(0, Kinds * shape.WatchesPerKind)
+            .Select(number => Connect(cluster, number % cluster.Size, "/etcdserverpb.Watch/Watch", WatchReplenishBytes))];
     }
 
     public Latencies Updates { get; } = new();
@@ -60,6 +60,9 @@ internal sealed class ApiServer : IDisposable
 
     /// <summary>The revisions of all acknowledged writes. Read it after <see cref="StopAsync"/>.</summary>
     public List<long> Written { get; } = [];
+
+    /// <summary>The newest acknowledged revision. Each successful update raises it by one.</summary>
+    public long Revision => Volatile.Read(ref _revision);
 
     /// <summary>How many connections were replaced after a GOAWAY.</summary>
     public int Reconnections => _reconnections.Count;
@@ -141,12 +144,16 @@ internal sealed class ApiServer : IDisposable
 
     private void Store()
     {
-        for (; _sent < _shape.Objects && _inFlight < Workers; _sent++, _inFlight++)
-            _kinds[_sent % Kinds].Update((int)(_sent / Kinds), 0, OnAnswer);
+        for (; _sent < _shape.Objects + _shape.History && _inFlight < Workers; _sent++, _inFlight++)
+        {
+            int number = _sent < _shape.Objects ? (int)_sent : Random.Shared.Next(_shape.Objects);
+            _kinds[number % Kinds].Update(number / Kinds, 0, OnAnswer);
+        }
+
         if (_inFlight > 0)
             return;
         for (int i = 0; i < _watches.Length; i++)
-            _kinds[i / WatchesPerKind].Watch(_watches[i], _revision + 1, OnEvent);
+            _kinds[i / _shape.WatchesPerKind].Watch(_watches[i], _revision + 1, OnEvent);
         (_sent, _oldRevision, _beganAt) = (0, _revision, Stopwatch.GetTimestamp());
         _stored.SetResult();
     }
@@ -157,7 +164,7 @@ internal sealed class ApiServer : IDisposable
             List();
         if (!_isCompacting && now >= (_compactions + 1) * _shape.CompactionInterval)
             Compact();
-        while (_inFlight < Workers)
+        while (_inFlight < Workers && _missingEvents <= _shape.MissingEventsMax)
         {
             long dueAt = _shape.Rate == 0 ? Stopwatch.GetTimestamp() : _beganAt + _sent * Stopwatch.Frequency / _shape.Rate;
             TimeSpan early = -Stopwatch.GetElapsedTime(dueAt);
@@ -176,7 +183,7 @@ internal sealed class ApiServer : IDisposable
         _kinds[Random.Shared.Next(Kinds)].Update(Random.Shared.Next(_shape.Objects / Kinds), dueAt, response =>
         {
             Updates.Add(dueAt);
-            _missingEvents += response.Succeeded ? WatchesPerKind : 0;
+            _missingEvents += response.Succeeded ? _shape.WatchesPerKind : 0;
             OnAnswer(response);
         });
     }

@@ -15,5 +15,15 @@ internal sealed record LoadShape(int Rate, int Objects, TimeSpan? ListInterval, 
 
     public static LoadShape Full { get; } = Busy with { Rate = 0, Objects = 40_000 };
 
+    public int ValueBytes { get; init; } = 2_000;
+
+    public int WatchesPerKind { get; init; } = 3;
+
+    /// <summary>The random updates between storing the objects and the load.</summary>
+    public int History { get; init; }
+
+    /// <summary>Updates wait while more events than this are outstanding, so that a server cannot put off their cost.</summary>
+    public int MissingEventsMax { get; init; } = int.MaxValue;
+
     public string Name => Rate == 0 ? "full" : Rate.ToString(CultureInfo.InvariantCulture);
 }

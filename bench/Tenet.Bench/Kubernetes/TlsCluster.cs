@@ -5,6 +5,8 @@ namespace Tenet.Bench.Kubernetes;
 /// <summary>Members as kubeadm starts them: client certificates, TLS between members, and metrics on a plain port.</summary>
 internal sealed class TlsCluster : IDisposable
 {
+    private const string Joined = "joined";
+
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
     private readonly string _directory;
@@ -32,6 +34,8 @@ internal sealed class TlsCluster : IDisposable
     public IReadOnlyList<string> MetricsUrls => _metricsUrls;
 
     public IReadOnlyList<string> PeerUrls { get; private set; } = [];
+
+    public IReadOnlyList<BenchServer> Members => _members;
 
     public IEnumerable<int> ProcessIds => _members.Select(static member => member.Process.Id);
 
@@ -90,6 +94,26 @@ internal sealed class TlsCluster : IDisposable
 
     /// <summary>Kills a member and starts it again. Does not wait until it serves.</summary>
     public void Restart(int member) => _members[member].Restart();
+
+    /// <summary>Starts a member that was added with this URL. Does not wait until it serves.</summary>
+    public void Join(ServerProgram program, string peerUrl)
+    {
+        string all = string.Join(',', PeerUrls.Append(peerUrl).Select(static (url, number) => $"m{number}={url}"));
+        MemberArguments member = new(Path.Combine(_directory, Joined, "data"), Ports.NextUrl("https"), peerUrl);
+        Start(program, member with { Name = $"m{Size}", InitialCluster = all, ClusterState = "existing" }, []);
+    }
+
+    /// <summary>Kills the member of <see cref="Join"/>, and deletes its files.</summary>
+    public void DropJoined()
+    {
+        int last = Size - 1;
+        _members[last].Dispose();
+        _members.RemoveAt(last);
+        _memberFiles.RemoveAt(last);
+        _metricsUrls.RemoveAt(last);
+        _endpoints.RemoveAt(last);
+        Directory.Delete(Path.Combine(_directory, Joined), recursive: true);
+    }
 
     public void Dispose()
     {

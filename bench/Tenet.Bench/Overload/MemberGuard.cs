@@ -16,6 +16,22 @@ internal sealed class MemberGuard(IReadOnlyList<BenchServer> members, double sto
     /// <summary>Ends when it is told to, or when a member has ended.</summary>
     public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(() => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>Runs until the work ends, and fails if that does.</summary>
+    public async Task RunBesideAsync(Task work)
+    {
+        using CancellationTokenSource stop = new();
+        Task watching = RunAsync(stop.Token);
+        try
+        {
+            await work;
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await watching;
+        }
+    }
+
     private static double Mebibytes(BenchServer member)
     {
         try
