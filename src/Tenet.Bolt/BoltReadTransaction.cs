@@ -110,6 +110,10 @@ public class BoltReadTransaction : IDisposable
 
     internal PathPrefetch PrefetchOf(BoltBucket bucket) => new(Snapshot.Pages, _database.NewPrefetch(), bucket.RootPage);
 
+    /// <summary>The same bucket for a reader that verifies each value itself; null if it has no pages of its own.</summary>
+    internal BoltBucket? WithoutChecksums(BoltBucket bucket) =>
+        bucket.RootPage == 0 ? null : new BoltBucket(this, new Tree(Snapshot.Pages.WithoutChecksums(), null, bucket.RootPage), bucket.Sequence);
+
     internal void ThrowIfEnded() => ObjectDisposedException.ThrowIf(_snapshot is null, this);
 
     private protected virtual void End(CommittedSnapshot snapshot) => _database.EndRead(snapshot);

@@ -15,8 +15,8 @@ internal sealed partial class Tree
     private const double FillPercentMax = 1.0;
     private const int ElementsMin = 2;
 
-    /// <summary>A larger record always gets its own leaf. That wastes little, and a read of it verifies no neighbour.</summary>
-    private const int SharedBytesMax = 256 * 1024;
+    /// <summary>Larger records are rare, and are laid out as bbolt does it.</summary>
+    private const int AloneBytesMax = 256 * 1024;
 
     /// <summary><see cref="ElementsMin"/> never makes a page larger than this, so that a page fits into one span.</summary>
     private const long HugePage = 1L << 30;
@@ -136,10 +136,8 @@ internal sealed partial class Tree
     /// </summary>
     private static bool StandsAlone(Node node, int index, DirtyPages pages)
     {
-        if (!node.IsLeaf || index + 1 == node.Count)
+        if (!node.IsLeaf || index + 1 == node.Count || node[index].ByteSize > AloneBytesMax)
             return false;
-        if (node[index].ByteSize > SharedBytesMax)
-            return true;
         long own = PageHeader.Bytes + node[index].ByteSize;
         long next = node[index + 1].ByteSize;
         return pages.CountFor(own) + pages.CountFor(PageHeader.Bytes + next) <= pages.CountFor(own + next);

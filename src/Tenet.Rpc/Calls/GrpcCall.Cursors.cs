@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Tenet.Foundation.Threads;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Framing;
 using Tenet.Rpc.Http;
@@ -10,6 +11,10 @@ namespace Tenet.Rpc.Calls;
 internal sealed partial class GrpcCall
 {
     private const int CompressedPieceBytes = 64 * 1024;
+    private const int PiecesInARowMax = 4;
+
+    /// <summary>A shorter piece leaves its write to others, so that it can share one with the next.</summary>
+    private const int OwnWriteBytesMin = 128 * 1024;
 
     /// <summary>
     /// A message that has begun gets this time beyond the deadline. So it is completed, or the client's own timer ends the call. Older versions of
@@ -38,6 +43,7 @@ internal sealed partial class GrpcCall
     {
         byte[] prefix = new byte[MessageFrame.HeaderBytes];
         MessageFrame.WriteHeader(prefix, compressed: false, (int)cursor.Length);
+        int pieces = 0;
         for (bool hasMore = true; hasMore;)
         {
             int bytes = await _stream.WaitToProduceAsync().WaitAsync(cancellation);
@@ -54,12 +60,32 @@ internal sealed partial class GrpcCall
             CountSent(piece.Length - prefix.Length);
             prefix = [];
             _isInMessage = hasMore;
-            _stream.Connection.Responses.Send(_stream, TakeAnswer(), piece, last: null);
+            SendPiece(piece);
+
+            // A kept answer waits for nothing while its caller reads fast, and other calls need the pool too.
+            if (++pieces % PiecesInARowMax == 0 && Thread.CurrentThread.IsThreadPoolThread)
+                await Task.Yield();
         }
 
         // A stream goes on, and ends at its deadline again.
         if (Account.IsEndless)
             CancelAtDeadline(TimeSpan.Zero);
+    }
+
+    /// <summary>The thread that has encoded a long piece writes it too. It has the bytes in its cache, and no other thread has to wake.</summary>
+    private void SendPiece(PooledPieces piece)
+    {
+        Http2Connection connection = _stream.Connection;
+        bool isWriter = piece.Length >= OwnWriteBytesMin && !Errands.AreRunning && connection.Writer.TryClaim();
+        try
+        {
+            connection.Responses.Send(_stream, TakeAnswer(), piece, last: null);
+        }
+        finally
+        {
+            if (isWriter)
+                connection.Writer.SendClaimed();
+        }
     }
 
     private async ValueTask SendCompressedAsync(AnswerCursor cursor, CancellationToken cancellation)

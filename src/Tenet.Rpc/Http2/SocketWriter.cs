@@ -43,6 +43,21 @@ internal sealed class SocketWriter(Http2Connection connection, Stream transport)
 
     void IErrand.Run() => SendAll(isBorrowed: true);
 
+    /// <summary>Makes this thread the writer if there is none. It must then call <see cref="SendClaimed"/>.</summary>
+    public bool TryClaim()
+    {
+        lock (connection.Sync)
+        {
+            if (_isSending || _isHeld)
+                return false;
+            _isSending = true;
+            return true;
+        }
+    }
+
+    /// <summary>Writes what the socket takes at once, and leaves the rest to the pool.</summary>
+    public void SendClaimed() => SendAll(isBorrowed: false);
+
     /// <summary>Holds the output back until <see cref="Release"/>.</summary>
     public void Hold() => Volatile.Write(ref _isHeld, true);
 

@@ -13,6 +13,9 @@ public sealed class BackendRead : IDisposable
     // For a revision at most this far ahead, the cursor's next position is tried before a search.
     private const ulong NearRevisions = 16;
 
+    /// <summary>From this length, a search in the table costs little beside a checksum.</summary>
+    private const int LargeRecordBytes = 4 * 1024;
+
     private readonly CommittedState _committed;
     private readonly BatchView _sealed;
     private readonly BatchView _open;
@@ -94,6 +97,8 @@ public sealed class BackendRead : IDisposable
             return true;
         }
 
+        if (TryGetLarge(key, out value))
+            return true;
         Span<byte> bytes = stackalloc byte[Revision.TombstoneKeyLength];
         bytes = bytes[..key.Write(bytes)];
         value = default;
@@ -115,6 +120,8 @@ public sealed class BackendRead : IDisposable
             return true;
         }
 
+        if (TryGetLarge(key, out value))
+            return true;
         if (!TryGetNextStored(key, out value, triesMax))
             return false;
         Compare(key, value);
@@ -122,7 +129,7 @@ public sealed class BackendRead : IDisposable
     }
 
     /// <summary>Gets the size of a put's record without reading it; null if the table lacks it.</summary>
-    internal int? FindSize(Revision revision) => Records.FindSize(revision, ref _block);
+    internal int? FindSize(Revision revision) => Records.Find(revision, ref _block)?.Length - Revision.KeyLength;
 
     /// <summary>True if a put's record is known to be longer than this. A store of small records spares the search.</summary>
     internal bool IsLonger(Revision revision, int bytes) => Records.Table?.LongestLength > bytes && FindSize(revision) > bytes;
@@ -138,6 +145,21 @@ public sealed class BackendRead : IDisposable
         _sealed.Memory?.Release();
         _open.Memory?.Release();
         _committed.Release();
+    }
+
+    /// <summary>
+    /// Verifies a large record with its own checksum from the table. That of its page would cover its neighbours too. False leaves the record to the
+    /// usual search, which says where any damage is.
+    /// </summary>
+    private bool TryGetLarge(StoredRevision key, out ReadOnlySpan<byte> value)
+    {
+        value = default;
+        if (Records.Table is not { LongestLength: >= LargeRecordBytes } || _committed.UnverifiedRecords is not { } stored)
+            return false;
+        if (Records.Find(key.Revision, ref _block) is not { Length: >= LargeRecordBytes } row)
+            return false;
+        Span<byte> bytes = stackalloc byte[Revision.TombstoneKeyLength];
+        return stored.TryGet(bytes[..key.Write(bytes)], out value) && RecordRow.Of(key, value) == row;
     }
 
     private bool TryGetNextStored(StoredRevision key, out ReadOnlySpan<byte> value, int triesMax)

@@ -26,11 +26,16 @@ internal sealed class CommittedState
         _transaction = database.BeginRead();
         for (int i = 0; i < BucketNames.Count; i++)
             _buckets[i] = _transaction.Bucket(BucketNames.Of((Bucket)i));
+        if (Bucket(Backends.Bucket.Key) is { } records)
+            UnverifiedRecords = _transaction.WithoutChecksums(records);
     }
 
     public BoltReadTransaction Transaction => _transaction;
 
     public string Path => _database.Path;
+
+    /// <summary>Bucket <c>key</c> without the checks of its pages. A record from it must be compared with the table.</summary>
+    public BoltBucket? UnverifiedRecords { get; }
 
     public BoltBucket? Bucket(Bucket bucket) => _buckets[(int)bucket];
 

@@ -83,20 +83,20 @@ internal readonly record struct RecordView(RecordTable? Table, RecordBlocks Pack
     public int SizeOf(Revision revision)
     {
         RecordBlock? block = null;
-        int? size = FindSize(revision, ref block);
-        Invariant.That(size is not null, $"the table of records lacks revision {revision}");
-        return size.Value;
+        RecordRow? row = Find(revision, ref block);
+        Invariant.That(row is not null, $"the table of records lacks revision {revision}");
+        return row.Value.Length - Revision.KeyLength;
     }
 
-    /// <summary>As <see cref="SizeOf"/>; null if the table lacks the record. <paramref name="block"/> is that of the previous search.</summary>
-    public int? FindSize(Revision revision, ref RecordBlock? block)
+    /// <summary>Gets the row of a revision; null if there is none. <paramref name="block"/> is that of the previous search.</summary>
+    public RecordRow? Find(Revision revision, ref RecordBlock? block)
     {
         if (Table is null)
             return null;
         ReadOnlySpan<RecordRow> newest = Newest.Span;
         if (!newest.IsEmpty && newest[0].Revision <= revision)
-            return newest.BinarySearch(new RowAt(revision)) is >= 0 and int place ? newest[place].Length - Revision.KeyLength : null;
-        return Packed.TryFind(revision, ref block, out int index) ? block[index].Length - Revision.KeyLength : null;
+            return newest.BinarySearch(new RowAt(revision)) is >= 0 and int place ? newest[place] : null;
+        return Packed.TryFind(revision, ref block, out int index) ? block[index] : null;
     }
 
     private readonly struct RowAt(Revision revision) : IComparable<RecordRow>

@@ -35,7 +35,6 @@ public sealed class RangeChunkCodec : IMessageCodec<RangeResult>
     public void Write(RangeResult message, IBufferWriter<byte> output)
     {
         RangeResult.WriteTagged(output, RangeResponseTag, (ulong)message.EncodedLength);
-        message.WriteTo(output);
-        message.Dispose();
+        message.MoveTo(output);
     }
 }

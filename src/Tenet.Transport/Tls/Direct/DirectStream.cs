@@ -30,6 +30,9 @@ internal sealed class DirectStream(Stream connection) : SequentialStream, ITlsSt
     private TlsEngine? _engine;
     private int _isReading;
 
+    /// <summary>True if the last read got much. The next one then has twice the space.</summary>
+    private bool _expectsMuch;
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -86,7 +89,7 @@ internal sealed class DirectStream(Stream connection) : SequentialStream, ITlsSt
             throw new NotSupportedException("another read of the connection is under way");
         try
         {
-            while (!Engine.IsAtEnd && (CanDecrypt || await ReceiveAsync(ReadBytes, cancellationToken)))
+            while (!Engine.IsAtEnd && (CanDecrypt || await ReceiveAsync(_expectsMuch ? 2 * ReadBytes : ReadBytes, cancellationToken)))
             {
                 int count = Decrypt(buffer.Span);
                 if (count > 0 || buffer.IsEmpty)
@@ -180,6 +183,7 @@ internal sealed class DirectStream(Stream connection) : SequentialStream, ITlsSt
         {
             int count = await connection.ReadAsync(_received.Reserve(bufferBytes), cancellation);
             _received.Advance(count);
+            _expectsMuch = count > ReadBytes / 2;
             if (count == 0)
                 return _received.IsEmpty ? false : throw new EndOfStreamException("the connection has ended within a TLS record");
         }
