@@ -53,10 +53,11 @@ internal sealed class ChangeScan(ChangesRequest request, Func<ReadOnlySpan<byte>
     /// <exception cref="ViewRevokedException">The view is revoked. The scan can go on in another store.</exception>
     public void Step(MvccStore store, PinnedView? view, long until)
     {
-        using BackendRead read = store.OpenRead(view);
-        Source source = new(store, view, read);
-        bool isFinished = request.RangeEnd.IsEmpty ? ReadKey(source, until) : ReadRange(source, until);
-        if (isFinished)
+        // Opened before the check: a view that is valid afterwards had all its history at this moment.
+        using ReadView step = store.OpenView(Reached);
+        view?.ThrowIfRevoked();
+        HistoryCursor cursor = new(store, step, [new WantedKeys(request.Key.Memory, request.RangeEnd.Memory)], _next, until);
+        if (Read(new Source(store, view, step.Read), cursor))
             SkipTo(until);
     }
 
@@ -70,40 +71,17 @@ internal sealed class ChangeScan(ChangesRequest request, Func<ReadOnlySpan<byte>
         Value = hasValue ? UnsafeByteOperations.UnsafeWrap(LargeArrays.Copy(fields.Value)) : ByteString.Empty,
     };
 
-    private bool ReadKey(Source source, long until)
-    {
-        List<StoredRevision> changes = source.Store.ChangesOf(source.View, request.Key.Span, _next, MvccStore.SliceKeys);
-        long bytes = 0;
-        foreach ((Revision revision, bool isDeletion) in changes)
-        {
-            if (revision.Main > until)
-                return true;
-            _next = revision;
-            if (IsPageFull || bytes >= StepBytes)
-                return false;
-            KeyValueFields fields = isDeletion ? new KeyValueFields { Key = request.Key.Span } : source.Load(revision);
-            bytes += fields.Value.Length;
-            Collect(source, fields, isDeletion);
-            _next = revision with { Sub = revision.Sub + 1 };
-        }
-
-        return changes.Count < MvccStore.SliceKeys;
-    }
-
-    private bool ReadRange(Source source, long until)
+    /// <returns>True if the cursor has reached its end.</returns>
+    private bool Read(Source source, HistoryCursor cursor)
     {
         KeyRange range = KeyRange.Of(request.Key.Span, request.RangeEnd.Span);
-        BackendCursor cursor = MvccStore.ScanFrom(source.Read, _next);
         long bytes = 0;
         for (int visited = 0; cursor.MoveNext(); visited++)
         {
-            (Revision revision, bool isDeletion) = source.Store.ReadStoredRevision(cursor.Key);
-            if (revision.Main > until)
-                return true;
-            _next = revision;
+            (_next, bool isDeletion) = cursor.Position;
             if (IsPageFull || bytes >= StepBytes || visited == StepRecords)
                 return false;
-            KeyValueFields fields = source.Store.FieldsOf(cursor.Value, revision);
+            KeyValueFields fields = source.Store.FieldsOf(cursor.Record, _next);
             bytes += fields.Value.Length;
             if (range.Contains(fields.Key))
                 Collect(source, fields, isDeletion);

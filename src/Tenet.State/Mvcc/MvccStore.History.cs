@@ -8,6 +8,12 @@ namespace Tenet.State.Mvcc;
 /// <content>History by revision, for watchers that catch up.</content>
 public sealed partial class MvccStore
 {
+    /// <summary>A response of a watcher that catches up has the events of one window of so many revisions.</summary>
+    internal const int WindowRevisions = 1000;
+
+    /// <summary>A page has events in at most so many windows, so that the responses of a watcher fit into its stream's queue.</summary>
+    private const int PageWindowsMax = 32;
+
     private const long LargeRevisionBytes = 8 << 20;
 
     /// <summary>
@@ -15,43 +21,46 @@ public sealed partial class MvccStore
     /// name="maxBytes"/> of records. Any thread.
     /// </summary>
     /// <returns>An error if the revision is before the compact revision. A future revision gives an empty page.</returns>
-    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes) => ReadHistory(fromRevision, maxBytes, takesLarge: true);
+    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes) => ReadHistory(fromRevision, maxBytes, watched: null);
 
     /// <summary>
-    /// As the other overload. Unless <paramref name="takesLarge"/> is set, a page ends before a revision that is too large to hold. If that is the first
-    /// one, the page stands for it, without events (<see cref="HistoryPage.IsLarge"/>).
+    /// As the other overload. A page for <paramref name="watched"/> keys may lack the events of other keys, and ends before a revision that is too large
+    /// to hold. If that is the first one, the page stands for it, without events (<see cref="HistoryPage.IsLarge"/>).
     /// </summary>
-    internal Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes, bool takesLarge)
+    internal Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes, IReadOnlyList<WantedKeys>? watched)
     {
-        using ReadView view = OpenView();
+        using ReadView view = OpenView(fromRevision);
         if (fromRevision < view.CompactRevision)
             return EtcdErrors.Compacted;
         List<MvccEvent> events = [];
         if (fromRevision > view.CurrentRevision)
             return new HistoryPage(events, fromRevision);
-        BackendCursor cursor = ScanFrom(view.Read, new Revision(fromRevision, 0));
+        HistoryCursor cursor = new(this, view, watched, new Revision(fromRevision, 0), view.CurrentRevision);
+        int windows = 1;
         long bytes = 0;
         int firstOfRevision = 0;
         long bytesBeforeRevision = 0;
         while (cursor.MoveNext())
         {
-            (Revision revision, bool tombstone) = ReadStoredRevision(cursor.Key);
-            if (revision.Main > view.CurrentRevision)
-                break;
+            (Revision revision, bool tombstone) = cursor.Position;
             if (events.Count > 0 && revision.Main != events[^1].Revision.Main)
             {
-                if (bytes >= maxBytes)
+                if (cursor.SkipsOthers && WindowOf(revision) != WindowOf(events[^1].Revision))
+                    windows++;
+                if (bytes >= maxBytes || windows > PageWindowsMax)
                     return new HistoryPage(events, revision.Main);
                 (firstOfRevision, bytesBeforeRevision) = (events.Count, bytes);
             }
 
-            if (!takesLarge && (events.Count - firstOfRevision == MvccWrite.PartEvents || bytes - bytesBeforeRevision > LargeRevisionBytes))
+            if (watched is not null && (events.Count - firstOfRevision == MvccWrite.PartEvents || bytes - bytesBeforeRevision > LargeRevisionBytes))
                 return firstOfRevision > 0 ? new HistoryPage(events[..firstOfRevision], revision.Main) : new HistoryPage([], revision.Main + 1) { IsLarge = true };
-            events.Add(ReadEvent(revision, tombstone, cursor.Value));
-            bytes += cursor.Value.Length;
+            events.Add(ReadEvent(revision, tombstone, cursor.Record));
+            bytes += cursor.Record.Length;
         }
 
         return new HistoryPage(events, view.CurrentRevision + 1);
+
+        long WindowOf(Revision position) => (position.Main - fromRevision) / WindowRevisions;
     }
 
     /// <summary>Reads the events of a key range in one slice of the history.</summary>
@@ -82,33 +91,6 @@ public sealed partial class MvccStore
         }
 
         return false;
-    }
-
-    /// <summary>Gets the positions of a key's puts and deletions from the index, beginning at <paramref name="from"/>.</summary>
-    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
-    internal List<StoredRevision> ChangesOf(PinnedView? view, ReadOnlySpan<byte> key, Revision from, int countMax)
-    {
-        _indexLock.EnterReadLock();
-        try
-        {
-            view?.ThrowIfRevoked();
-            List<StoredRevision> changes = [];
-            IndexCursor cursor = _index.Scan(KeyRange.All.From(key));
-            if (!cursor.MoveNext() || !cursor.Key.SequenceEqual(key))
-                return changes;
-            KeyEntry entry = cursor.Entry;
-            for (int i = entry.CountUpTo(from.Main - 1), end = entry.CountUpTo(_currentRevision); i < end && changes.Count < countMax; i++)
-            {
-                if (entry.RevisionAt(i) >= from)
-                    changes.Add(new StoredRevision(entry.RevisionAt(i), entry.IsDeletionAt(i)));
-            }
-
-            return changes;
-        }
-        finally
-        {
-            _indexLock.ExitReadLock();
-        }
     }
 
     /// <summary>Gets the first event of a revision that no compaction has removed; null if there is none.</summary>

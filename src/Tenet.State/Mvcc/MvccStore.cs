@@ -130,13 +130,22 @@ public sealed partial class MvccStore : IDisposable
     }
 
     /// <summary>Opens a view for a read of the member itself. It keeps its index and its file, also if a leader's snapshot replaces them.</summary>
-    internal ReadView OpenView()
+    /// <param name="from">The index keeps what it has from this revision on, and at least the current one.</param>
+    internal ReadView OpenView(long from = long.MaxValue)
     {
         _indexLock.EnterReadLock();
         try
         {
-            ReadView view = new(_pins, _backend.OpenRead()) { Index = _index, CurrentRevision = _currentRevision, CompactRevision = _compactRevision };
-            _pins.Add(view.CurrentRevision);
+            long pinned = Math.Min(from, _currentRevision);
+            ReadView view = new(_pins, pinned, _backend.OpenRead())
+            {
+                Index = _index,
+                IndexLock = _indexLock,
+                RepeatedDeletions = _repeatedDeletions,
+                CurrentRevision = _currentRevision,
+                CompactRevision = _compactRevision,
+            };
+            _pins.Add(pinned);
             return view;
         }
         finally
@@ -160,6 +169,10 @@ public sealed partial class MvccStore : IDisposable
             throw Missing(revision);
         return record;
     }
+
+    /// <summary>The same for a put or a deletion.</summary>
+    internal ReadOnlySpan<byte> LoadNextRecord(BackendRead read, StoredRevision position) =>
+        read.TryGetNextRecord(position, out ReadOnlySpan<byte> record) ? record : throw Missing(position.Revision);
 
     /// <summary>The key in a record.</summary>
     internal ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> record, Revision revision) => ReadUserKey(record, revision);

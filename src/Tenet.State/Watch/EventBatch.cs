@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Tenet.State.Watch;
 
 /// <summary>
@@ -41,6 +43,13 @@ internal sealed class EventBatch
         return new EventRun(events, filtered.BytesBefore[end] - filtered.BytesBefore[start]);
     }
 
+    /// <summary>Gets the first revision from <paramref name="from"/> on that has an event; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long NextRevision(long from)
+    {
+        int index = FirstAfter(CollectionsMarshal.AsSpan(_events), from - 1);
+        return index < _events.Count ? _events[index].Revision : long.MaxValue;
+    }
+
     private Filtered Filter(int filter)
     {
         if (_filtered[filter] is { } made)
@@ -56,7 +65,7 @@ internal sealed class EventBatch
     }
 
     /// <summary>Gets the index of the first event after a revision.</summary>
-    private static int FirstAfter(WatchEvent[] events, long revision)
+    private static int FirstAfter(ReadOnlySpan<WatchEvent> events, long revision)
     {
         int low = 0;
         int high = events.Length;

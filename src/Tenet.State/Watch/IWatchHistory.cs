@@ -16,9 +16,9 @@ internal interface IWatchHistory
 
     /// <summary>
     /// Reads the events of complete revisions, at least one revision and about this many bytes. Returns an error if the revision is
-    /// compacted.
+    /// compacted. Events of keys that are not watched may be left out.
     /// </summary>
-    Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes);
+    Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes, IReadOnlyList<WantedKeys> watched);
 
     /// <summary>Gets the encoded KeyValue of a key at a revision; false if the key did not exist or the revision is compacted.</summary>
     bool TryGetAt(ReadOnlySpan<byte> key, long revision, out ReadOnlyMemory<byte> keyValue);
@@ -33,7 +33,7 @@ internal sealed class StoreHistory(MvccStore store) : IWatchHistory
 
     public long CompactRevision => store.CompactRevision;
 
-    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes) => store.ReadHistory(fromRevision, maxBytes, takesLarge: false);
+    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes, IReadOnlyList<WantedKeys> watched) => store.ReadHistory(fromRevision, maxBytes, watched);
 
     public bool TryGetAt(ReadOnlySpan<byte> key, long revision, out ReadOnlyMemory<byte> keyValue) => store.TryGetAt(key, revision, out keyValue);
 }

@@ -15,9 +15,8 @@ internal sealed record StoredEvents(Watcher Watcher, Revision First, Revision La
     /// <returns>False if no slice follows.</returns>
     public bool ReadSlice(MvccStore store, ref Revision from, int recordsMax, long bytesMax, List<WatchEvent> events)
     {
-        (byte[] key, byte[]? end) = (Watcher.Range.Key, Watcher.Range.End);
         List<MvccEvent> found = [];
-        bool hasMore = store.ReadEvents(View, KeyRange.Of(key, end is { Length: 0 } ? [0] : end), ref from, Last, recordsMax, bytesMax, found);
+        bool hasMore = store.ReadEvents(View, KeyRange.Of(Watcher.Range.Key, Watcher.Range.RangeEnd), ref from, Last, recordsMax, bytesMax, found);
         foreach (MvccEvent change in found)
         {
             if (!(change.IsDelete ? Watcher.DropsDeletes : Watcher.DropsPuts))

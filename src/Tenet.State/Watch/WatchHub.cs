@@ -28,7 +28,7 @@ namespace Tenet.State.Watch;
 public sealed partial class WatchHub : IMvccObserver
 {
     /// <summary>The maximum number of different revisions in one catch-up response.</summary>
-    private const int RevisionsPerReplyMax = 1000;
+    private const int RevisionsPerReplyMax = MvccStore.WindowRevisions;
 
     /// <summary>The maximum number of watchers in one catch-up pass, which limits how long it holds the lock.</summary>
     private const int WatchersPerPassMax = 4096;
@@ -312,7 +312,7 @@ public sealed partial class WatchHub : IMvccObserver
             DistributeHeldNeedsLock();
             foreach (Watcher watcher in stream.Watchers.Values.ToArray())
             {
-                if (reasonFor(watcher.Range.Key, watcher.Range.End switch { null => [], [] => [0], var end => end }) is { } reason)
+                if (reasonFor(watcher.Range.Key, watcher.Range.RangeEnd) is { } reason)
                     CancelNeedsLock(watcher, reason);
             }
         }
@@ -579,15 +579,17 @@ public sealed partial class WatchHub : IMvccObserver
     private long ReadHistory(List<Watcher> watchers, long from, long present)
     {
         RangeIndex<WatchedRange> ranges = new();
+        List<WantedKeys> watched = [];
         foreach (Watcher watcher in watchers)
         {
             if (watcher.Range.Found is not null)
                 continue;
             watcher.Range.Found = new EventBatch();
             ranges.Add(watcher.Range.Key, watcher.Range.End, watcher.Range);
+            watched.Add(new WantedKeys(watcher.Range.Key, watcher.Range.RangeEnd));
         }
 
-        Outcome<HistoryPage> outcome = History.ReadHistory(from, Options.CatchUpBytes);
+        Outcome<HistoryPage> outcome = History.ReadHistory(from, Options.CatchUpBytes, watched);
         if (outcome.IsRefused)
             return from - 1;
 
@@ -616,11 +618,14 @@ public sealed partial class WatchHub : IMvccObserver
     {
         while (watcher.NextRevision <= end)
         {
+            // A page can span any number of revisions, so windows without events are passed at once. A large revision is the page's last.
+            long quiet = Math.Min(end, watcher.Range.Found!.NextRevision(watcher.NextRevision)) - watcher.NextRevision;
+            watcher.NextRevision += quiet - quiet % RevisionsPerReplyMax;
             long last = Math.Min(end, watcher.NextRevision + RevisionsPerReplyMax - 1);
             EventSpan large = watcher.Range.FoundSpan;
             bool isDelivered = !large.IsEmpty && large.First.Main <= last
                 ? TryDeliverNeedsLock(watcher, large, present)
-                : TryDeliverNeedsLock(watcher, watcher.Range.Found!.For(watcher, watcher.NextRevision, last), present);
+                : TryDeliverNeedsLock(watcher, watcher.Range.Found.For(watcher, watcher.NextRevision, last), present);
             if (!isDelivered)
             {
                 AddVictimNeedsLock(watcher);

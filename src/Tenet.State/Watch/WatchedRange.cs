@@ -12,6 +12,9 @@ internal sealed class WatchedRange(byte[] key, byte[]? end)
     /// <summary>Null for a single key, empty for no upper limit.</summary>
     public byte[]? End { get; } = end;
 
+    /// <summary>The end as a request names it.</summary>
+    public byte[] RangeEnd => End switch { null => [], [] => [0], _ => End };
+
     /// <summary>The number of watchers, synced or not.</summary>
     public int Watchers { get; set; }
 

@@ -86,7 +86,7 @@ internal sealed class ModelHistory : IWatchHistory
     /// <summary>Called before and after each read of history: what happens meanwhile.</summary>
     public Action Meanwhile { get; set; } = static () => { };
 
-    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes)
+    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes, IReadOnlyList<WantedKeys> watched)
     {
         Meanwhile();
         Outcome<HistoryPage> page = Read(fromRevision, maxBytes);

@@ -192,7 +192,8 @@ internal sealed class KeyIndex
         return false;
     }
 
-    private bool TryFind(ReadOnlySpan<byte> key, out KeyEntry entry)
+    /// <summary>Gets a key with its history, also if it is deleted. The entry is valid until the index changes.</summary>
+    public bool TryFind(ReadOnlySpan<byte> key, out KeyEntry entry)
     {
         IndexLeaf leaf = FindLeaf(key).ForReading();
         KeyPlace place = leaf.Keys.Find(key);
