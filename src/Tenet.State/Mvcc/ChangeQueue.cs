@@ -18,23 +18,27 @@ internal sealed class ChangeQueue
     /// <summary>Keys that change more often than once in so many revisions are read with all others.</summary>
     private const int RevisionsPerChangeMin = 8;
 
+    /// <summary>The same for one key. A record costs about twice as much through the index.</summary>
+    private const int RevisionsPerChangeOfOneMin = 2;
+
     // The next change of each key, with the number of changes after it.
     private readonly PriorityQueue<int, StoredRevision> _next = new();
     private readonly ReadView _view;
     private readonly long _until;
+    private readonly long _revisions;
     private long _keysLeft;
-    private long _changesLeft;
+    private long _changes;
 
     private ChangeQueue(ReadView view, Revision from, long until)
     {
         (_view, _until) = (view, until);
-        long revisions = until - from.Main + 1;
-        _keysLeft = Math.Min(revisions, KeysMax / KeysPerRecord) * KeysPerRecord;
-        _changesLeft = Math.Max(MvccStore.SliceKeys, revisions / RevisionsPerChangeMin);
+        _revisions = until - from.Main + 1;
+        _keysLeft = Math.Min(_revisions, KeysMax / KeysPerRecord) * KeysPerRecord;
     }
 
-    /// <summary>One key needs no merge, so it may have any number of changes.</summary>
-    private bool IsCheap => _keysLeft >= 0 && (_changesLeft >= 0 || _next.Count == 1);
+    private long ChangesMax => Math.Max(MvccStore.SliceKeys, _revisions / (_next.Count == 1 ? RevisionsPerChangeOfOneMin : RevisionsPerChangeMin));
+
+    private bool IsCheap => _keysLeft >= 0 && _changes <= ChangesMax;
 
     /// <summary>Finds the first change of each wanted key from a position up to a revision. The ranges may overlap.</summary>
     /// <returns>Null if reading all records is cheaper, or if the index lacks some.</returns>
@@ -113,7 +117,7 @@ internal sealed class ChangeQueue
         int changes = entry.CountUpTo(_until) - first;
         if (changes <= 0)
             return;
-        _changesLeft -= changes;
+        _changes += changes;
         _next.Enqueue(changes - 1, new StoredRevision(entry.RevisionAt(first), entry.IsDeletionAt(first)));
     }
 }

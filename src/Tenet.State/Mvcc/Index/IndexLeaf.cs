@@ -54,7 +54,7 @@ internal sealed partial class IndexLeaf
     {
         long last = 0;
         for (int i = 0; i < Count; i++)
-            last = Math.Max(last, this[i].Turnover);
+            last = Math.Max(last, _withHistory[i] ? this[i].Turnover : _versions[i].Modified.Main);
         return last;
     }
 
