@@ -147,7 +147,7 @@ public sealed class Applier
                 throw TooNew(index, version);
             alarms = new AlarmStore(received);
             leases = _lessor.Read(received);
-            restore = new HistoryRestore(received, runner);
+            restore = new HistoryRestore(received, runner, new RestoreMemory { SpareBytes = _backend.BatchBytes });
             restore.Run();
             if (restore.CurrentRevision < _store.CurrentRevision)
             {

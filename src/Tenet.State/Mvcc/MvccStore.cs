@@ -87,12 +87,12 @@ public sealed partial class MvccStore : IDisposable
     /// <summary>
     /// Rebuilds the index from the backend, and attaches keys to leases, which must be loaded before (docs/spec/storage.md, 6.4).
     /// </summary>
-    public static MvccStore Restore(Backend backend, ILeaseAttachments leases, IParallelRunner runner) => Restore(backend, leases, runner, long.MaxValue);
+    public static MvccStore Restore(Backend backend, ILeaseAttachments leases, IParallelRunner runner) => Restore(backend, leases, runner, new RestoreMemory());
 
-    /// <exception cref="InsufficientMemoryException">The index needs more than <paramref name="bytesMax"/>.</exception>
-    internal static MvccStore Restore(Backend backend, ILeaseAttachments leases, IParallelRunner runner, long bytesMax)
+    /// <exception cref="InsufficientMemoryException">The index needs more than <see cref="RestoreMemory.BytesMax"/>.</exception>
+    internal static MvccStore Restore(Backend backend, ILeaseAttachments leases, IParallelRunner runner, RestoreMemory memory)
     {
-        HistoryRestore restore = new(backend, runner) { BytesMax = bytesMax };
+        HistoryRestore restore = new(backend, runner, memory);
         restore.Run();
         restore.AttachLeases(leases);
         MvccStore store = new(backend, leases);

@@ -69,8 +69,10 @@ public sealed class KeyIndexModelTests
     {
         KeyVersion small = new(new Revision(2, 0), 0, 0);
         KeyVersion large = new(new Revision(long.MaxValue - 1, int.MaxValue), long.MaxValue - 2, long.MaxValue - 3);
-        _index.Restore("b"u8, small, deleted: false);
-        _index.Restore("a"u8, large, deleted: false);
+        LeafPacker packer = new([]);
+        packer.Add("a"u8, shared: 0, new KeyEntry(large, deleted: false, older: null));
+        packer.Add("b"u8, shared: 0, new KeyEntry(small, deleted: false, older: null));
+        _index.Load(packer.Finish().TakeAll());
 
         Assert.Equal(large, _index.Put("a"u8, new Revision(long.MaxValue, 0)));
         Assert.Equal(small, _index.Put("b"u8, new Revision(long.MaxValue, 1)));

@@ -38,7 +38,10 @@ internal sealed class MemberData
             PersistCheckpoints = true,
             CompleteOnPool = environment.CompleteOnPool,
         });
-        Store = MvccStore.Restore(backend, Lessor, environment.Parallel ?? SequentialRunner.Instance, MemoryPlan.StartBytesMax - Lessor.MemoryBytes);
+
+        // The backend's two batches are still empty.
+        RestoreMemory memory = new() { BytesMax = MemoryPlan.StartBytesMax - Lessor.MemoryBytes, SpareBytes = 2 * backend.BatchBytes };
+        Store = MvccStore.Restore(backend, Lessor, environment.Parallel ?? SequentialRunner.Instance, memory);
         Store.Limits = environment.ReadLimits;
         Store.Metrics = member.Metrics.Store;
         Lessor.Metrics = member.Metrics.Leases;

@@ -22,7 +22,7 @@ internal sealed partial class IndexLeaf
     public int Count => _versions.Count;
 
     /// <summary>The leaf with the next larger keys; leaves may be empty.</summary>
-    public IndexLeaf? Next { get; private set; }
+    public IndexLeaf? Next { get; set; }
 
     public bool IsFull => Count == Capacity;
 
@@ -39,6 +39,28 @@ internal sealed partial class IndexLeaf
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get => new(_versions[index], _deleted[index], _withHistory[index] ? _histories[_withHistory.CountBefore(index)] : null);
+    }
+
+    /// <summary>Makes a leaf without free space.</summary>
+    public static IndexLeaf Of(LeafKeys keys, ReadOnlySpan<KeyEntry> entries)
+    {
+        IndexLeaf leaf = new() { _keys = keys, _versions = LeafVersions.Of(entries) };
+        for (int i = 0; i < entries.Length; i++)
+        {
+            if (!entries[i].IsLive)
+                leaf._deleted[i] = true;
+            if (entries[i].History is not null)
+                leaf._withHistory[i] = true;
+        }
+
+        leaf._histories = leaf._withHistory.Any ? new KeyHistory[leaf._withHistory.Count] : [];
+        for (int i = 0, at = 0; at < leaf._histories.Length; i++)
+        {
+            if (entries[i].History is { } history)
+                leaf._histories[at++] = history;
+        }
+
+        return leaf;
     }
 
     public bool HasChangesAt(int index) => _deleted[index] || _withHistory[index];
@@ -68,14 +90,13 @@ internal sealed partial class IndexLeaf
             AddHistory(index, entry.History);
     }
 
-    public void Insert(in KeyPlace place, ReadOnlySpan<byte> key, in KeyVersion first, bool deleted)
+    public void Insert(in KeyPlace place, ReadOnlySpan<byte> key, in KeyVersion first)
     {
         Invariant.That(!IsFull, $"a leaf of the key index holds {Count} keys and is asked to take one more");
         _keys.Insert(place, key);
         _versions.Insert(place.Index, first);
         _withHistory.Insert(place.Index);
         _deleted.Insert(place.Index);
-        _deleted[place.Index] = deleted;
     }
 
     /// <returns>The length of the removed keys.</returns>

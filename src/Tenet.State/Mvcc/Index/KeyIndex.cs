@@ -7,7 +7,7 @@ namespace Tenet.State.Mvcc.Index;
 /// All keys in order with their generations: a B+tree that also stores the number of live keys below each node, so that a range can be
 /// counted by descending at its two ends. It has no lock: several threads may read while none writes.
 /// </summary>
-internal sealed class KeyIndex
+internal sealed partial class KeyIndex
 {
     private const int DepthMax = 16;
     private const int MergeBelow = 16;
@@ -50,7 +50,22 @@ internal sealed class KeyIndex
     public long AverageKeyLength => _keyBytes / Math.Max(1, KeyCount);
 
     /// <summary>Adds a put. Returns the state of the key before it (the default value if it did not exist).</summary>
-    public KeyVersion Put(ReadOnlySpan<byte> key, Revision revision) => Add(key, new KeyVersion(revision, revision.Main, 1), deleted: false);
+    public KeyVersion Put(ReadOnlySpan<byte> key, Revision revision)
+    {
+        IndexLeaf leaf = Descend(key);
+        KeyPlace place = leaf.Keys.Find(key);
+        if (place.Found)
+            return Change(leaf, place.Index, key.Length, revision, deleted: false);
+        if (leaf.IsFull)
+        {
+            SplitLeaf(leaf, place, key);
+            leaf = Descend(key);
+            place = leaf.Keys.Find(key);
+        }
+
+        Insert(leaf, place, key, revision);
+        return default;
+    }
 
     /// <summary>Adds a deletion. Returns false if the key does not exist.</summary>
     public bool Delete(ReadOnlySpan<byte> key, Revision revision)
@@ -68,13 +83,6 @@ internal sealed class KeyIndex
         Change(_deletedIn, place.Index, key.Length, revision, deleted: true);
         return true;
     }
-
-    /// <summary>
-    /// Adds a stored record (docs/spec/storage.md, 6.4, step 3). The records of a key must be added in the order of their revisions. If a deletion
-    /// comes first, a compaction has removed the puts before it.
-    /// </summary>
-    public void Restore(ReadOnlySpan<byte> key, in KeyVersion version, bool deleted) =>
-        Add(key, deleted ? new KeyVersion(version.Modified, 0, 1) : version, deleted);
 
     /// <summary>Gets a key at a revision.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, long at, out KeyVersion version)
@@ -244,37 +252,15 @@ internal sealed class KeyIndex
             _path[i].MarkChanged(_slots[i]);
     }
 
-    /// <summary>Adds a put or a deletion, and returns the state before it. A key that is known takes only the revision, and counts on from its own version.</summary>
-    private KeyVersion Add(ReadOnlySpan<byte> key, in KeyVersion version, bool deleted)
+    private void Insert(IndexLeaf leaf, in KeyPlace place, ReadOnlySpan<byte> key, Revision revision)
     {
-        IndexLeaf leaf = Descend(key);
-        KeyPlace place = leaf.Keys.Find(key);
-        if (place.Found)
-            return Change(leaf, place.Index, key.Length, version.Modified, deleted);
-        if (leaf.IsFull)
-        {
-            SplitLeaf(leaf, place, key);
-            leaf = Descend(key);
-            place = leaf.Keys.Find(key);
-        }
-
-        Insert(leaf, place, key, version, deleted);
-        return default;
-    }
-
-    private void Insert(IndexLeaf leaf, in KeyPlace place, ReadOnlySpan<byte> key, in KeyVersion version, bool deleted)
-    {
-        Invariant.That(version.Modified.Sub <= int.MaxValue, $"a transaction has {version.Modified.Sub} changes");
+        Invariant.That(revision.Sub <= int.MaxValue, $"a transaction has {revision.Sub} changes");
         long bytesBefore = leaf.Bytes;
-        leaf.Insert(place, key, version, deleted);
+        leaf.Insert(place, key, new KeyVersion(revision, revision.Main, 1));
         Bytes += leaf.Bytes - bytesBefore;
         KeyCount++;
         _keyBytes += key.Length;
-        DeletedKeyBytes += deleted ? key.Length : 0;
-        if (deleted)
-            MarkChanged();
-        else
-            AddLive(1, version.Modified.Main);
+        AddLive(1, revision.Main);
     }
 
     private KeyVersion Change(IndexLeaf leaf, int index, int keyLength, Revision revision, bool deleted)
@@ -355,6 +341,11 @@ internal sealed class KeyIndex
                 break;
         }
 
+        ShortenRoot();
+    }
+
+    private void ShortenRoot()
+    {
         while (_root is IndexBranch { Count: 1 } branch)
         {
             _root = branch.ChildAt(0);

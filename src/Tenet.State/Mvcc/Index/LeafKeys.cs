@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Tenet.Foundation.Binary;
+using Tenet.State.Backends;
 
 namespace Tenet.State.Mvcc.Index;
 
@@ -13,6 +14,9 @@ internal struct LeafKeys(byte[] bytes, int end)
     private int _end = end;
 
     public readonly long HeapBytes => LeafBuffer.HeapBytes(_bytes.Length);
+
+    /// <summary>The bytes in use.</summary>
+    public readonly int Length => _end;
 
     public static LeafKeys ReadFrom(ref SpillReader reader) => new(reader.ReadArray<byte>(), reader.Read<int>());
 
@@ -55,13 +59,43 @@ internal struct LeafKeys(byte[] bytes, int end)
     /// <returns>The key's length.</returns>
     public readonly int ReadNext(ref int offset, ref byte[] key)
     {
-        Stored stored = Read(_bytes, offset);
-        int length = stored.Shared + stored.Length;
+        ReadOnlySpan<byte> suffix = ReadSuffix(ref offset, out int shared);
+        int length = shared + suffix.Length;
         if (key.Length < length)
             LargeArrays.Grow(ref key, LeafBuffer.WithSpare(length));
-        _bytes.AsSpan(stored.Start, stored.Length).CopyTo(key.AsSpan(stored.Shared));
-        offset = stored.End;
+        suffix.CopyTo(key.AsSpan(shared));
         return length;
+    }
+
+    /// <summary>Reads the key at an offset as it is stored, and moves the offset to the next one.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public readonly ReadOnlySpan<byte> ReadSuffix(scoped ref int offset, out int shared)
+    {
+        Stored stored = Read(_bytes, offset);
+        (offset, shared) = (stored.End, stored.Shared);
+        return _bytes.AsSpan(stored.Start, stored.Length);
+    }
+
+    /// <summary>Adds a larger key as it is stored.</summary>
+    public void AppendSuffix(int shared, ReadOnlySpan<byte> suffix)
+    {
+        int needed = checked(_end + 2 * Varint.BytesMax + suffix.Length);
+        if (needed > _bytes.Length)
+            LargeArrays.Grow(ref _bytes, LeafBuffer.WithSpare(needed));
+        VarintWriter writer = new(_bytes.AsSpan(_end));
+        writer.Write(shared);
+        writer.Write(suffix.Length);
+        writer.Write(suffix);
+        _end += writer.Length;
+    }
+
+    /// <summary>Takes away all keys, and returns them without free space. The array stays for other keys.</summary>
+    public LeafKeys TakeAll()
+    {
+        LeafKeys all = this;
+        all.Trim(withSpare: false);
+        _end = 0;
+        return all;
     }
 
     public void Insert(in KeyPlace place, ReadOnlySpan<byte> key)

@@ -36,6 +36,25 @@ internal struct LeafVersions()
         }
     }
 
+    public static LeafVersions Of(ReadOnlySpan<KeyEntry> entries)
+    {
+        (long mains, long subs, long created, long versions) = (0, 0, 0, 0);
+        foreach (ref readonly KeyEntry entry in entries)
+        {
+            KeyVersion row = entry.Last;
+            mains |= row.Modified.Main;
+            subs |= row.Modified.Sub;
+            created |= row.CreateRevision;
+            versions |= row.Version;
+        }
+
+        LeafVersions packed = new() { _count = entries.Length, _widths = default(Widths).With(new KeyVersion(new Revision(mains, subs), created, versions)) };
+        packed._rows = LeafBuffer.Allocate(packed.Used);
+        for (int i = 0; i < entries.Length; i++)
+            packed.WriteLast(packed._rows.AsSpan(i * packed._widths.Row), entries[i].Last);
+        return packed;
+    }
+
     public static LeafVersions ReadFrom(ref SpillReader reader) =>
         new() { _rows = reader.ReadArray<byte>(), _widths = reader.Read<Widths>(), _count = reader.Read<int>() };
 
@@ -89,11 +108,18 @@ internal struct LeafVersions()
         Span<byte> row = _rows.AsSpan(index * _widths.Row);
         Span<byte> after = row[_widths.Row..];
         long overwritten = BinaryPrimitives.ReadInt64LittleEndian(after);
+        WriteLast(row, version);
+        BinaryPrimitives.WriteInt64LittleEndian(after, overwritten);
+    }
+
+    /// <summary>Writes a row, and overwrites up to one word after it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private readonly void WriteLast(Span<byte> row, in KeyVersion version)
+    {
         BinaryPrimitives.WriteInt64LittleEndian(row, version.Modified.Main);
         BinaryPrimitives.WriteInt64LittleEndian(row[_widths.Main..], version.Modified.Sub);
         BinaryPrimitives.WriteInt64LittleEndian(row[(_widths.Main + _widths.Sub)..], version.CreateRevision);
         BinaryPrimitives.WriteInt64LittleEndian(row[(_widths.Row - _widths.Version)..], version.Version);
-        BinaryPrimitives.WriteInt64LittleEndian(after, overwritten);
     }
 
     private void Widen(in KeyVersion version)
