@@ -24,4 +24,26 @@ public sealed class CompactionPaceTests
         Assert.InRange(revision, 1_000, 10_000);
         Assert.InRange(member.Clock.GetElapsedTime(startedAt).TotalSeconds, 0, 2);
     }
+
+    [Theory]
+    [InlineData(100, 1, 40)]
+    [InlineData(5_000, 0, 40)]
+    [InlineData(5_000, 1, 12)]
+    [InlineData(5_000, 10, 30)]
+    public void Steps_of_large_records_yield_to_writers_and_outrun_them(int valueBytes, int putsPerStep, int expected)
+    {
+        TimeSpan rest = TimeSpan.FromSeconds(1);
+        using TestMember member = TestMember.Started(null, options => options with { CompactionBatchLimit = 40, CompactionSleepInterval = rest });
+        string value = new('v', valueBytes);
+        long revision = Enumerable.Range(0, 200).Max(_ => member.Put("k", value).Header.Revision);
+        member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = revision }, member.Call));
+        member.RunFor(1.5 * rest);
+        long before = member.Member.Engine.Data.Store.RecordsCompacted;
+
+        for (int i = 0; i < putsPerStep; i++)
+            member.Put("k", value);
+        member.RunFor(rest);
+
+        Assert.Equal(expected, member.Member.Engine.Data.Store.RecordsCompacted - before);
+    }
 }

@@ -3,7 +3,7 @@ using Tenet.Server.Requests;
 
 namespace Tenet.Server.Tasks;
 
-/// <summary>Sizes the steps of a compaction and the rests between them, by the space that is left. Belongs to the <see cref="CompactionLoop"/>.</summary>
+/// <summary>Sizes the steps of a compaction and the rests between them, by the space that is left and by the load. Belongs to the <see cref="CompactionLoop"/>.</summary>
 internal sealed class CompactionPace(MemberOptions options, MemberData data, SpaceMeter meter, BackendCommits commits)
 {
     /// <summary>A compaction that has time deletes this many times fewer records in a step, so that its commits stay small beside the fsyncs of the log.</summary>
@@ -18,8 +18,15 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     /// <summary>A commit decodes each page that it changes, so a deleted record takes far more memory than its place in the batch.</summary>
     private const int DecodedBytes = 1024;
 
+    /// <summary>A record that fills a leaf takes as long to delete as this many small ones.</summary>
+    private const int LeafCost = 4;
+
+    /// <summary>A short step grows by this many records for each new one, so that the compaction gains on the writers.</summary>
+    private const int CatchUpFactor = 2;
+
     private Task _committed = Task.CompletedTask;
     private long _uncommitted;
+    private long _recordsAfterStep;
 
     /// <summary>True if the next step has to wait for a commit.</summary>
     public bool AwaitsCommit => !_committed.IsCompleted;
@@ -46,12 +53,24 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
 
     /// <summary>The records for the next step that deletes.</summary>
     /// <param name="isAwaited">True if a caller waits for the end.</param>
-    public int Records(bool isAwaited) => (int)Math.Clamp(BatchLimit / (!isAwaited && HasTime ? GentleFactor : 1), 1, RecordsPerCommit);
+    public int Records(bool isAwaited) => (int)Math.Clamp(!isAwaited && HasTime ? BatchLimit / GentleFactor : RecordsBesideWriters(), 1, RecordsPerCommit);
 
     public void OnDeleted(long records)
     {
+        _recordsAfterStep = data.Backend.Records.All().Total.Records;
         _uncommitted += records;
         if (_uncommitted >= RecordsPerCommit)
             (_committed, _uncommitted) = (commits.CommitAsync(), 0);
+    }
+
+    /// <summary>While clients write, a step of large records takes about as much time from them as a step of small ones.</summary>
+    private long RecordsBesideWriters()
+    {
+        (long records, long length) = data.Backend.Records.All().Total;
+        long written = records - _recordsAfterStep;
+        if (written <= 0 || meter.IsShort)
+            return BatchLimit;
+        long cost = Math.Clamp(LeafCost * length / records / data.Backend.PageSize, 1, LeafCost);
+        return Math.Min(BatchLimit, BatchLimit / cost + CatchUpFactor * written);
     }
 }
