@@ -6,8 +6,10 @@ namespace Tenet.Server.Tests;
 /// <summary>What a compaction asks of the disk.</summary>
 public sealed class CompactionReadTests
 {
-    [Fact]
-    public void The_pages_of_scattered_revisions_are_read_one_by_one()
+    [Theory]
+    [InlineData(500, 100)]
+    [InlineData(15_000, 1)]
+    public void Scattered_or_large_records_cost_the_read_of_one_page_each(int valueBytes, int distance)
     {
         const int Replaced = 10;
         List<int> reads = [];
@@ -15,11 +17,12 @@ public sealed class CompactionReadTests
         {
             Files = new BrokenFiles(environment.Files, static _ => false) { Reading = (_, length) => reads.Add(length) },
         });
-        for (int i = 0; i < 100 * Replaced; i++)
-            member.Put($"k{i}", new string('v', 500));
+        for (int i = 0; i < distance * Replaced; i++)
+            member.Put($"k{i}", new string('v', valueBytes));
+        member.Put("last", new string('v', valueBytes));
         long revision = 0;
         for (int i = 0; i < Replaced; i++)
-            revision = member.Put($"k{100 * i}", "newer").Header.Revision;
+            revision = member.Put($"k{distance * i}", "newer").Header.Revision;
         member.RunFor(TimeSpan.FromSeconds(11));
         reads.Clear();
 

@@ -111,7 +111,7 @@ public class RandomHistoryTests
         store.Delete("000", "120");
         store.Put("last", "v");
         store.Backend.CommitNow();
-        RestorePart first = new();
+        RestorePart first = new(new RestoreMemory().PartBytes);
         using BackendRead read = store.Backend.OpenRead();
         HistorySummaries summaries = new(store.Backend, read);
         while (!first.IsFull && summaries.TryRead(out RecordSummary summary))
