@@ -33,7 +33,7 @@ internal static class LimitErrors
         StatusCode.ResourceExhausted,
         "etcdserver: the disk of this member is full: enlarge it, or run 'tenetctl usage' for the commands that free space");
 
-    /// <summary>Any order but that of ascending keys is sorted in memory. Set a limit, or sort in the client. Do not repeat the writes of the request.</summary>
+    /// <summary>Any order but that of the keys is sorted in memory. Set a limit, or sort in the client. Do not repeat the writes of the request.</summary>
     public static EtcdError TooLargeToSort { get; } = new(
         StatusCode.ResourceExhausted,
         "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order; any writes of the request were carried out");

@@ -68,6 +68,12 @@ public sealed partial class MvccStore : IDisposable
     /// <summary>How answers are read. Set it once, before the first read.</summary>
     internal ReadLimits Limits { get; set; } = ReadLimits.Default;
 
+    /// <summary>
+    /// True once a range has met a damaged record. An answer that has begun can only be cut off. So from then on, answers are read in full while they
+    /// are measured, and their callers get the reason.
+    /// </summary>
+    internal bool HasMetDamage { get; set; }
+
     /// <summary>Counts the operations; null if nobody reads the counts. Set it before the first one.</summary>
     internal StoreMetrics? Metrics { get; set; }
 

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
@@ -118,7 +119,7 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
     {
         // One key beyond the limit is looked for, to tell whether there are more.
         long left = request.Limit > 0 ? Math.Min(request.Limit, int.MaxValue) - Found : int.MaxValue;
-        bool needsOnlySizes = sink.Output is null && !request.KeysOnly;
+        bool needsOnlySizes = sink.Output is null && !request.KeysOnly && !store.HasMetDamage;
         long fitting = needsOnlySizes ? left : sink.StepBytesMax / _usualBytes;
         using RangeFindings findings = FindSlice(view, next, Math.Min(left, fitting) + 1, withDetails: false);
         using BackendRead read = store.OpenRead(view);
@@ -139,7 +140,7 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
             }
 
             // A range of keys only needs the record too, because the index has no leases. So a step counts what it reads.
-            ReadOnlySpan<byte> record = store.LoadNextRecord(read, findings.RevisionAt(i));
+            ReadOnlySpan<byte> record = Load(read, findings.RevisionAt(i));
             long length = sink.Length;
             RangeReader.AddRecord(sink, request, record);
             bytes += Math.Max(record.Length, sink.Length - length);
@@ -152,6 +153,19 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
         }
 
         return findings.Next;
+    }
+
+    private ReadOnlySpan<byte> Load(BackendRead read, Revision revision)
+    {
+        try
+        {
+            return store.LoadNextRecord(read, revision);
+        }
+        catch (CorruptionException)
+        {
+            store.HasMetDamage = true;
+            throw;
+        }
     }
 
     private IEnumerable<ReadStep> Sorted(PinnedView? view, RecordSink sink)
