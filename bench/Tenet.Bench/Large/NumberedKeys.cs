@@ -18,6 +18,7 @@ internal sealed class NumberedKeys(ServerProgram program, string directory, int 
     private static readonly ByteString End = ByteString.CopyFromUtf8("key0");
 
     private long _storedAt;
+    private int _pages;
 
     public BenchServer Server { get; } = new(program, MemberArguments.OnFreePorts(directory), BenchServer.LargeQuota);
 
@@ -40,10 +41,15 @@ internal sealed class NumberedKeys(ServerProgram program, string directory, int 
         await Turns.SettleAsync(Server);
     }
 
-    public void ReadOlderPage(GrpcConnection connection, Action done) => Read(connection, new() { Limit = ObjectKind.PageSize, Revision = _storedAt }, 0, count, done);
+    /// <summary>Each page begins before the last one, so that no server can derive its count from an earlier answer.</summary>
+    public void ReadOlderPage(GrpcConnection connection, Action done)
+    {
+        int first = count / 10 - _pages++ % (count / 10);
+        Read(connection, new() { Key = Key(first), Limit = ObjectKind.PageSize, Revision = _storedAt }, first, count - first, done);
+    }
 
     public void ReadLast(GrpcConnection connection, Action done) =>
-        Read(connection, new() { Limit = 1, SortOrder = RangeRequest.Types.SortOrder.Descend }, count - 1, count + Places, done);
+        Read(connection, new() { Key = Key(0), Limit = 1, SortOrder = RangeRequest.Types.SortOrder.Descend }, count - 1, count + Places, done);
 
     /// <summary>The first key has one event at each end of the history.</summary>
     public void WatchFirst(GrpcConnection connection, Action done)
@@ -80,7 +86,7 @@ internal sealed class NumberedKeys(ServerProgram program, string directory, int 
 
     private static void Read(GrpcConnection connection, RangeRequest request, int first, int total, Action done)
     {
-        (request.Key, request.RangeEnd) = (Key(0), End);
+        request.RangeEnd = End;
         connection.Call(request, bytes =>
         {
             RangeResponse response = RangeResponse.Parser.ParseFrom(bytes);
