@@ -151,6 +151,8 @@ public sealed class PeerServer : IAsyncDisposable
         NoDelay = true,
         // Writes go to the socket on the writing thread: messages to peers must not wait for the thread pool.
         UnsafePreferInlineScheduling = true,
+        // Otherwise an empty read precedes each 4 KiB of a snapshot.
+        WaitForDataBeforeAllocatingBuffer = false,
         CreateBoundListenSocket = endPoint =>
         {
             Socket socket = ListenSocket.Bind(endPoint, transport.SocketReuse);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Microsoft.Win32.SafeHandles;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
@@ -39,7 +40,7 @@ internal sealed class SnapshotDownload(Session session, string path)
             {
                 _log.Write("info", "created temporary db file", ("path", _partPath));
                 _log.Write("info", "fetching snapshot", ("endpoint", endpoint));
-                size = await FetchAsync(file, options);
+                size = await FetchAsync(file.SafeFileHandle, options);
                 if (size % SectorSize != ChecksumSize)
                     throw new CommandException(ExitCode.Interrupted, $"sha256 checksum not found [bytes: {size}]");
                 file.Flush(flushToDisk: true);
@@ -66,22 +67,24 @@ internal sealed class SnapshotDownload(Session session, string path)
         }
     }
 
-    private async Task<long> FetchAsync(FileStream file, CallOptions options)
+    private async Task<long> FetchAsync(SafeFileHandle file, CallOptions options)
     {
         using ProgressLine progress = new(_console);
         CopySpace space = CopySpace.Beside(OsFileSystem.Instance, _partPath);
+        long size = 0;
         await foreach (SnapshotResponse response in session.Calls.ServerStreamAsync(MaintenanceMethods.Snapshot, new SnapshotRequest(), options, session.Cancellation))
         {
             if (_version.Length == 0)
                 _version = response.Version;
-            if (file.Position == 0)
+            if (size == 0)
                 space.Require(response.Blob.Length + (long)response.RemainingBytes);
             space.Take(response.Blob.Length);
-            await file.WriteAsync(response.Blob.Memory, session.Cancellation);
-            progress.Show($"{ByteCounts.Format(file.Position)} of {ByteCounts.Format(file.Position + (long)response.RemainingBytes)}");
+            LargeFiles.WriteBehind(file, _partPath, response.Blob.Span, size);
+            size += response.Blob.Length;
+            progress.Show($"{ByteCounts.Format(size)} of {ByteCounts.Format(size + (long)response.RemainingBytes)}");
         }
 
-        return file.Position;
+        return size;
     }
 
     private FileStream Open()

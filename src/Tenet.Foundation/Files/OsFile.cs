@@ -34,6 +34,9 @@ internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess acce
 
     public void SyncData() => Posix.SyncData(handle, path);
 
+    /// <inheritdoc cref="Posix.TryWriteBehind"/>
+    public bool TryWriteBehind() => Posix.TryWriteBehind(handle, path);
+
     public void Sync() => RandomAccess.FlushToDisk(handle);
 
     public bool TryLock(FileLockKind kind, bool exclusive = true)

@@ -9,6 +9,7 @@ namespace Tenet.Foundation.Files;
 /// </summary>
 internal static unsafe partial class Posix
 {
+    private const int NotPermittedError = 1;
     private const int NotFoundError = 2;
     private const int InterruptedError = 4;
     private const int WouldBlockError = 11;
@@ -17,6 +18,7 @@ internal static unsafe partial class Posix
     private const int InvalidError = 22;
     private const int NoSpaceError = 28;
     private const int ReadOnlySystemError = 30;
+    private const int NoSuchCallError = 38;
     private const int OpenReadOnly = 0;
     private const int OpenWriteOnly = 1;
     private const int OpenReadWrite = 2;
@@ -43,6 +45,7 @@ internal static unsafe partial class Posix
     private const int TypeMask = 0xF000;
     private const int RegularType = 0x8000;
     private const int DirectoryType = 0x4000;
+    private const uint WaitBeforeAndWrite = 3;
     private const short ReadLock = 0;
     private const short WriteLock = 1;
 
@@ -89,6 +92,23 @@ internal static unsafe partial class Posix
 
         while (fdatasync(file) != 0)
             ThrowUnlessInterrupted("fdatasync", path);
+    }
+
+    /// <summary>Waits for the file's running write-back, and starts that of its other dirty pages. This makes nothing durable.</summary>
+    /// <returns>False where the system lacks or forbids the call.</returns>
+    /// <exception cref="IOException">The disk failed. A later sync does not report that again.</exception>
+    public static bool TryWriteBehind(SafeFileHandle file, string path)
+    {
+        if (!OperatingSystem.IsLinux())
+            return false;
+        while (sync_file_range(file, 0, 0, WaitBeforeAndWrite) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() is NoSuchCallError or NotPermittedError)
+                return false;
+            ThrowUnlessInterrupted("sync_file_range", path);
+        }
+
+        return true;
     }
 
     public static void SyncDirectory(string path)
@@ -221,6 +241,9 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fdatasync(SafeFileHandle file);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int sync_file_range(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fsync(int descriptor);

@@ -204,7 +204,7 @@ public sealed class TlsServer
     {
         string? name = NameOf(caller.Leaf);
         TlsSession session = new(stream, caller.Admission?.Verdict.Leaf, _settings.ClientCertAuth ? name : null);
-        session.Attach(connection);
+        session.Attach(connection, _callers);
         if (caller.Admission is not (Verdict verdict, TrustState state))
             return;
         string address = AddressOf(connection);

@@ -17,6 +17,11 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
     /// <summary>The two TLS records that <see cref="SslStream"/> encrypts at once. Each buffer of the writer becomes a system call.</summary>
     private const int WriteBytes = 32 * 1024;
 
+    private const int ReadBytes = 4 * 1024;
+
+    /// <summary>Peers have few connections, and send whole databases over them.</summary>
+    private const int PeerReadBytes = 64 * 1024;
+
     /// <summary>The time limit for sending the end of TLS to the client.</summary>
     private static readonly TimeSpan CloseMax = TimeSpan.FromSeconds(1);
 
@@ -63,11 +68,11 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
     public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) => Task.FromResult(ClientCertificate);
 
     /// <summary>Adds TLS between a connection and its users.</summary>
-    internal void Attach(ConnectionContext connection)
+    internal void Attach(ConnectionContext connection, ListenerKind callers)
     {
         MemoryPool<byte>? pool = connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool;
         connection.Transport = new Pipes(
-            PipeReader.Create(Stream, new StreamPipeReaderOptions(pool, leaveOpen: true)),
+            PipeReader.Create(Stream, new StreamPipeReaderOptions(pool, callers == ListenerKind.Peers ? PeerReadBytes : ReadBytes, leaveOpen: true)),
             PipeWriter.Create(Stream, new StreamPipeWriterOptions(minimumBufferSize: WriteBytes, leaveOpen: true)));
         connection.Features.Set(this);
         connection.Features.Set<ITlsConnectionFeature>(this);

@@ -14,6 +14,22 @@ public sealed class OsFileSystemTests : FileSystemContract, IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
+    [Fact]
+    public void A_file_that_goes_to_the_disk_in_steps_has_all_its_bytes()
+    {
+        const int PieceBytes = 100_001;
+        byte[] bytes = new byte[50 * PieceBytes];
+        new Random(1).NextBytes(bytes);
+
+        using (IFile file = Files.Open(Root + "/large", FileOpenMode.CreateNew, FileAccess.Write))
+        {
+            for (int at = 0; at < bytes.Length; at += PieceBytes)
+                file.WriteEvenly(bytes.AsSpan(at, PieceBytes), at);
+        }
+
+        Assert.True(File.ReadAllBytes(Root + "/large").AsSpan().SequenceEqual(bytes));
+    }
+
     [LinuxFact]
     [SupportedOSPlatform("linux")]
     public void Files_and_directories_get_the_permissions_asked_for()

@@ -271,7 +271,7 @@ public sealed class MaintenanceService
         {
             guard.ThrowIfCut();
             // Each message owns its bytes: the writer may still hold the last one when the next is made.
-            byte[] chunk = new byte[Math.Min(SnapshotChunkBytes, image.Length - sent)];
+            byte[] chunk = GC.AllocateUninitializedArray<byte>((int)Math.Min(SnapshotChunkBytes, image.Length - sent));
             int read = image.Read(chunk);
             hash.Append(chunk.AsSpan(0, read));
             sent += read;
