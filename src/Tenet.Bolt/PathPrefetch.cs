@@ -10,6 +10,9 @@ namespace Tenet.Bolt;
 /// </summary>
 internal sealed class PathPrefetch(PageSource pages, PagePrefetch prefetch, ulong root)
 {
+    /// <summary>Fewer adjacent pages are read one by one.</summary>
+    private const int RunPagesMin = 3;
+
     /// <exception cref="Foundation.CorruptionException">A branch is damaged, or a page cannot be read.</exception>
     public void Fetch(AscendingKeys keys)
     {
@@ -53,7 +56,8 @@ internal sealed class PathPrefetch(PageSource pages, PagePrefetch prefetch, ulon
         int count = 1;
         while (first + count < children.Count && children[first + count].Page == start + (ulong)count)
             count++;
-        prefetch.Fetch([start], (uint)count);
+        if (count >= RunPagesMin)
+            prefetch.Fetch([start], (uint)count);
         return count;
     }
 

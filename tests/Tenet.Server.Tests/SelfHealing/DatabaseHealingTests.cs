@@ -240,9 +240,16 @@ public sealed class DatabaseHealingTests
     {
         TestCluster cluster = Filled();
         (ClusterMemberUnderTest leader, ClusterMemberUnderTest damaged) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+
+        // Small records share a leaf, which the compaction has to copy. The large ones keep later writes away from it.
+        cluster.Put(leader, "c", "MARK-c");
+        cluster.Put(leader, "neighbour", "stays");
+        for (int i = 0; i < 6; i++)
+            cluster.Put(leader, $"fill-c{i}", new string('.', 3_000));
+        cluster.CommitDatabases();
         cluster.FollowerOf(leader, 1).Stop();
-        Rot(damaged);
-        long revision = cluster.Put(leader, "a", "newer").Header.Revision;
+        Rot(damaged, "c");
+        long revision = cluster.Put(leader, "c", "newer").Header.Revision;
         cluster.Run(leader.Running.Kv.Compact(new CompactionRequest { Revision = revision }, cluster.Call));
         cluster.RunUntil(() => !damaged.IsRunning, "its compaction meets the damage");
         damaged.Supervise();

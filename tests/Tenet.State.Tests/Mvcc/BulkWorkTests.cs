@@ -109,7 +109,7 @@ public sealed class BulkWorkTests
         using StoreFixture made = new();
         for (int i = 0; i < 5_000; i++)
             made.Put($"k{i * 7_919 % keys}", "");
-        RestoreMemory memory = new() { BytesMax = made.Store.MemoryBytes, SpareBytes = 1 << 20, PartBytes = 4_000 };
+        RestoreMemory memory = new() { BytesMax = made.Store.MemoryBytes + IndexLeaf.ObjectBytes, SpareBytes = 1 << 20, PartBytes = 4_000 };
         MvccStore.Restore(made.Backend, made.Leases, SequentialRunner.Instance, memory).Dispose();
         memory = memory with { BytesMax = memory.BytesMax / 2 };
         Assert.Throws<InsufficientMemoryException>(() => MvccStore.Restore(made.Backend, made.Leases, SequentialRunner.Instance, memory));
