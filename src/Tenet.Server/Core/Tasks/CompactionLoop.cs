@@ -82,7 +82,8 @@ internal sealed class CompactionLoop(
         bool more = Step(prunes ? pace.BatchLimit : pace.Records(IsAwaited()));
         if (prunes)
             MeasurePruning(member.Clock.GetElapsedTime(now));
-        backendWritten();
+        else
+            backendWritten();
         long ended = member.Clock.GetTimestamp();
         member.Metrics.CompactionPause.Observe(member.Clock.GetElapsedTime(now, ended).TotalMilliseconds);
         _nextAt = ended + member.Clock.TimestampsOf(pace.Rest);

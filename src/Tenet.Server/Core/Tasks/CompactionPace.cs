@@ -18,10 +18,10 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     /// <summary>A commit decodes each page that it changes, so a deleted record takes far more memory than its place in the batch.</summary>
     private const int DecodedBytes = 1024;
 
-    /// <summary>A record that fills a leaf takes as long to delete as this many small ones.</summary>
-    private const int LeafCost = 4;
+    /// <summary>A record that has a leaf of its own takes about as long to delete as this many small ones.</summary>
+    private const int LargeRecordCost = 8;
 
-    /// <summary>A short step grows by this many records for each new one, so that the compaction gains on the writers.</summary>
+    /// <summary>A short step still deletes this many records for each new one, so that the compaction gains on the writers.</summary>
     private const int CatchUpFactor = 2;
 
     private Task _committed = Task.CompletedTask;
@@ -63,14 +63,14 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
             (_committed, _uncommitted) = (commits.CommitAsync(), 0);
     }
 
-    /// <summary>While clients write, a step of large records takes about as much time from them as a step of small ones.</summary>
+    /// <summary>While clients write, steps of large records are short. Full ones would take more than a tenth of their rate.</summary>
     private long RecordsBesideWriters()
     {
         (long records, long length) = data.Backend.Records.All().Total;
         long written = records - _recordsAfterStep;
-        if (written <= 0 || meter.IsShort)
-            return BatchLimit;
-        long cost = Math.Clamp(LeafCost * length / records / data.Backend.PageSize, 1, LeafCost);
-        return Math.Min(BatchLimit, BatchLimit / cost + CatchUpFactor * written);
+        bool areLarge = length > records * data.Backend.PageSize;
+        bool yields = areLarge && written > 0 && !meter.IsShort;
+        int limit = BatchLimit;
+        return yields ? Math.Clamp(CatchUpFactor * written, limit / LargeRecordCost, limit) : limit;
     }
 }
