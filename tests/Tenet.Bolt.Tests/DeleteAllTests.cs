@@ -55,6 +55,7 @@ public sealed class DeleteAllTests
 
     [Theory]
     [InlineData("the pages of the next leaf too", 15_000, 12, 4)]
+    [InlineData("one page of the next leaf too", 15_000, 12, 1)]
     [InlineData("fewer continuation pages", 15_000, 12, -1)]
     [InlineData("another key", 15_000, 33, 1)]
     [InlineData("fewer elements", 1_000, 10, -1)]

@@ -270,6 +270,10 @@ internal sealed partial class Tree
 
         // The content is written again with a new checksum, which would make damage look right.
         Node node = Node.Decode(_pages.VerifiedPage(page), _pages.Memory(_pages.OffsetOf(page), (int)count * _pages.Meta.PageSize));
+
+        // A damaged length hides the checksum, and would free the pages of a neighbour. bbolt leaves at most one page unused.
+        if (count > 1 && node.ByteSize < (count - 1L) * _pages.Meta.PageSize && !_pages.HasChecksum(page))
+            throw new CorruptionException(_pages.Path, _pages.OffsetOf(page), $"the pages for {node.ByteSize} bytes", $"{count} pages");
         _ledger.Free(page, count);
         return node;
     }

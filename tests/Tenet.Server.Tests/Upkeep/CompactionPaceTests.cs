@@ -28,7 +28,7 @@ public sealed class CompactionPaceTests
     [Theory]
     [InlineData(100, 1, 40)]
     [InlineData(5_000, 0, 40)]
-    [InlineData(5_000, 1, 5)]
+    [InlineData(5_000, 1, 2)]
     [InlineData(5_000, 10, 20)]
     public void Steps_of_large_records_yield_to_writers_and_outrun_them(int valueBytes, int putsPerStep, int expected)
     {

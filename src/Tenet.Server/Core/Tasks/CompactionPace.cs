@@ -18,9 +18,6 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     /// <summary>A commit decodes each page that it changes, so a deleted record takes far more memory than its place in the batch.</summary>
     private const int DecodedBytes = 1024;
 
-    /// <summary>A record that has a leaf of its own takes about as long to delete as this many small ones.</summary>
-    private const int LargeRecordCost = 8;
-
     /// <summary>A short step still deletes this many records for each new one, so that the compaction gains on the writers.</summary>
     private const int CatchUpFactor = 2;
 
@@ -71,6 +68,6 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
         bool areLarge = length > records * data.Backend.PageSize;
         bool yields = areLarge && written > 0 && !meter.IsShort;
         int limit = BatchLimit;
-        return yields ? Math.Clamp(CatchUpFactor * written, limit / LargeRecordCost, limit) : limit;
+        return yields ? Math.Clamp(CatchUpFactor * written, limit / GentleFactor, limit) : limit;
     }
 }
