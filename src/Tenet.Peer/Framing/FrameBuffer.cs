@@ -7,7 +7,7 @@ namespace Tenet.Peer.Framing;
 internal sealed class FrameBuffer
 {
     /// <summary>The maximum size in bytes that is kept after a large batch. It holds the largest message of ordinary entries.</summary>
-    private const int KeptBytes = 2 * 1024 * 1024;
+    private const int KeptBytes = 1024 * 1024;
 
     private const int FirstBytes = 16 * 1024;
 

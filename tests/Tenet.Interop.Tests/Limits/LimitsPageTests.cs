@@ -59,7 +59,7 @@ public sealed class LimitsPageTests
         ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_deletion_of_760_000_keys_is_refused_and_one_of_710_000_is_carried_out"),
         ("Memory", "deletion of a role: about 800 bytes for each of its users", "WayOutTests.A_role_with_too_many_users_is_deleted_after_some_have_lost_it"),
-        ("Memory", "a sorted range without a limit: 48 bytes for each key", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
+        ("Memory", "a range without a limit that is not sorted by key: 48 bytes for each key", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "entries that wait to be applied", "FloodTests.Writes_that_are_given_up_at_a_leader_without_a_majority_do_not_end_it"),
         ("Memory", "entries that wait to be applied", "MemoryPlanTests.A_crowded_log_takes_only_small_requests"),
         ("Memory", "entries that are kept for slow followers", "FloodTests.Large_writes_at_all_members_beside_a_frozen_one_end_none"),
