@@ -20,15 +20,19 @@ internal sealed class PreviousValues(int count, CallAccount? account) : IDisposa
     public static PreviousValues? TryLoad(MvccStore store, ReadOnlySpan<WatchEvent> events, CallAccount? account)
     {
         PreviousValues values = new(events.Length, account);
-        for (int i = 0; i < events.Length; i++)
+        int loaded = 0;
+        try
         {
-            if (values.TryLoad(store, events[i].Change, i))
-                continue;
-            values.Dispose();
-            return null;
+            while (loaded < events.Length && values.TryLoad(store, events[loaded].Change, loaded))
+                loaded++;
+            return loaded == events.Length ? values : null;
         }
-
-        return values;
+        finally
+        {
+            // Also after a damaged record.
+            if (loaded < events.Length)
+                values.Dispose();
+        }
     }
 
     public void Dispose()

@@ -115,6 +115,25 @@ public sealed class BulkWorkTests
         Assert.Throws<InsufficientMemoryException>(() => MvccStore.Restore(made.Backend, made.Leases, SequentialRunner.Instance, memory));
     }
 
+    /// <summary>A member that has restarted must not accept far more than its peers can hold.</summary>
+    [Theory]
+    [InlineData(false, 0, 1.05)]
+    [InlineData(false, 1, 1.05)]
+    [InlineData(false, 50, 1.05)]
+    [InlineData(true, 0, 1.3)]
+    public void An_index_that_has_grown_takes_little_more_memory_than_a_rebuilt_one(bool isRandom, int laterKeys, double ratioMax)
+    {
+        SeededRandom random = new(1);
+        using StoreFixture made = new();
+        for (int i = 0; i < laterKeys; i++)
+            made.Put($"z{i}", "");
+        for (int i = 0; i < 10_000; i++)
+            made.Put($"k{(isRandom ? random.Next(100_000_000) : i):d8}", "");
+        long grown = made.Store.MemoryBytes;
+        using StoreFixture rebuilt = made.Reopen();
+        Assert.InRange((double)grown / rebuilt.Store.MemoryBytes, 0.95, ratioMax);
+    }
+
     [Fact]
     public void A_rebuilt_index_knows_how_far_a_compaction_must_go()
     {

@@ -1,8 +1,10 @@
 using System.Buffers;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Mvcc;
+using Tenet.State.Watch;
 
 namespace Tenet.State.Tests.Mvcc;
 
@@ -45,6 +47,20 @@ public sealed class LargeRecordTests
         Run(output: null);
         Assert.Throws<CorruptionException>(() => Run(new ArrayBufferWriter<byte>()));
         Assert.Throws<CorruptionException>(() => Run(output: null));
+    }
+
+    [Fact]
+    public void A_watcher_whose_previous_value_is_damaged_leaves_nothing_charged()
+    {
+        using StoreFixture store = Filled(15_000);
+        Flip(store, StartOfDamagedValue(store));
+        long first = store.Put("b", "new");
+        store.Put("c", "new");
+        WatchEvent[] events = [.. store.Store.ReadHistory(first, long.MaxValue).Response!.Events.Select(static change => new WatchEvent(change))];
+        CallAccount account = UsageLedger.OpenUnlimited();
+
+        Assert.Throws<CorruptionException>(() => PreviousValues.TryLoad(store.Store, events, account));
+        Assert.Equal(0, account.Held);
     }
 
     private static StoreFixture Filled(int valueBytes)

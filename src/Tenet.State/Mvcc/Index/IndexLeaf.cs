@@ -116,10 +116,14 @@ internal sealed partial class IndexLeaf
         return _keys.Remove(first, run.Count, run.LastKey);
     }
 
-    /// <summary>Moves the second half of the keys into a new leaf after this one. The separator is the shortest key between the two.</summary>
-    public IndexLeaf Split(out byte[] separator)
+    /// <summary>
+    /// Moves the upper keys to a new leaf, to make space at <paramref name="wanted"/>. That is usually half of them. If the new key follows the newest
+    /// one, keys seem to come in ascending order. Only the keys after it move then, so that the following ones fill their leaves. The separator is the
+    /// shortest key between the two leaves.
+    /// </summary>
+    public IndexLeaf Split(int wanted, out byte[] separator)
     {
-        int index = Count / 2;
+        int index = wanted > Count / 2 && IsNewest(wanted - 1) ? wanted : Count / 2;
         ReadOnlySpan<byte> first = new LeafKeyReader().KeyAt(this, index);
         KeyPlace place = _keys.Find(first);
         separator = SeparatorBefore(place, first);
@@ -196,4 +200,16 @@ internal sealed partial class IndexLeaf
     }
 
     private void TrimHistories() => _histories = _histories.AsSpan(0, _withHistory.Count).ToArray();
+
+    private bool IsNewest(int index)
+    {
+        Revision modified = _versions[index].Modified;
+        for (int i = 0; i < Count; i++)
+        {
+            if (_versions[i].Modified > modified)
+                return false;
+        }
+
+        return true;
+    }
 }

@@ -289,7 +289,7 @@ internal sealed partial class KeyIndex
         // Keys that are added in ascending order leave full leaves behind instead of half-full ones.
         bool appending = place.Index == leaf.Count;
         long bytesBefore = leaf.Bytes;
-        IndexLeaf right = appending ? leaf.Continue(place, key, out byte[] separator) : leaf.Split(out separator);
+        IndexLeaf right = appending ? leaf.Continue(place, key, out byte[] separator) : leaf.Split(place.Index, out separator);
         Bytes += leaf.Bytes + right.Bytes + LeafBuffer.HeapBytes(separator.Length) - bytesBefore;
         AddChild(_depth - 1, separator, right, right.LiveBefore(right.Count), appending);
     }
