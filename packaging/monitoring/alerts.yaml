@@ -37,7 +37,7 @@ groups:
         expr: tenet_damaged_copies > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has set damaged data aside. Check its disk. Delete member.damaged-* in its data directory, and restart it."
+          summary: "{{ $labels.instance }} has set data aside. If its log says that the data was damaged, check its disk. Delete member.damaged-* in its data directory, and restart it."
   - name: tenet-archive
     rules:
       - alert: TenetArchiveFailing

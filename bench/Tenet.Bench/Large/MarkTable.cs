@@ -24,7 +24,8 @@ internal sealed class MarkTable(string etcd)
         string[][] rows = [["", .. _columns, $"÷ {LargeBench.EarlierCommit}", $"÷ {Floor}", "wanted", ""], .. _figures.Select(Row)];
         string Line(string[] cells) => string.Join("  ", cells.Select((cell, column) => cell.PadRight(rows.Max(row => row[column].Length)))).TrimEnd();
 
-        return new Report(string.Join('\n', rows.Select(Line)), Report.Table(rows));
+        string[][] headline = [["", $"Tenet / {etcd}"], .. _figures.Where(static figure => figure.IsHeadline).Select(HeadlineRow)];
+        return new Report(string.Join('\n', rows.Select(Line)), Report.Table(rows), Report.Table(headline));
     }
 
     private static string Show(double? ratio) => ratio?.ToString("0.00", CultureInfo.InvariantCulture) ?? "–";
@@ -38,6 +39,8 @@ internal sealed class MarkTable(string etcd)
         string.Join(", or ", figure.Marks.Select(static mark => mark.Text)),
         Verdict(figure),
     ];
+
+    private string[] HeadlineRow(Figure figure) => [figure.Name, Show(Ratio(figure, etcd))];
 
     private double? Ratio(Figure figure, string? column) =>
         _values.Median(ServerProgram.TenetName, figure.Name) / (column is null ? 1 : _values.Median(column, figure.Name));
@@ -53,7 +56,11 @@ internal sealed class MarkTable(string etcd)
 }
 
 /// <summary>A row of the table. It is enough to meet one of its marks.</summary>
-internal sealed record Figure(string Name, string Unit, params Mark[] Marks);
+internal sealed record Figure(string Name, string Unit, params Mark[] Marks)
+{
+    /// <summary>True if the README repeats its ratio to etcd.</summary>
+    public bool IsHeadline { get; init; }
+}
 
 /// <summary>A bound on Tenet's value, as a multiple of another column's. Without a column it bounds the value itself.</summary>
 internal sealed record Mark(double Bound, string? Column = null, bool IsMinimum = false)

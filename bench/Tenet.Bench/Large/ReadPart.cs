@@ -64,7 +64,7 @@ internal sealed class ReadPart(BenchOptions options, Turns turns, MarkTable tabl
 
     private void Note(string column, Read read, CallCost cost)
     {
-        table.Add(column, new($"{read.Name}: CPU time", "ms", Mark.OfEarlier(0.6)), cost.CpuTime.TotalMilliseconds);
+        table.Add(column, new($"{read.Name}: CPU time", "ms", Mark.OfEarlier(0.6)) { IsHeadline = read.Part == "list" }, cost.CpuTime.TotalMilliseconds);
         table.Add(column, new($"{read.Name}: rate", "MB/s"), read.Bytes / cost.Time.TotalMicroseconds);
     }
 

@@ -24,7 +24,7 @@ internal sealed class UpdatePart(BenchOptions options, Turns turns, MarkTable ta
 
     private static string Name(int members, string figure) => $"update of 15 KB, {(members == 1 ? "one member" : "three members")}: {figure}";
 
-    private static Figure CpuTime(int members) => new(Name(members, "CPU time"), "µs", Mark.OfEarlier(0.65));
+    private static Figure CpuTime(int members) => new(Name(members, "CPU time"), "µs", Mark.OfEarlier(0.65)) { IsHeadline = members == 3 };
 
     /// <summary>Pauses and compactions alternate. Each compaction leaves the history of the pause before it.</summary>
     private static async Task<(Tally Without, Tally During)> AlternateAsync(ApiServer load, OperatorCalls calls, TimeSpan time)
@@ -65,8 +65,8 @@ internal sealed class UpdatePart(BenchOptions options, Turns turns, MarkTable ta
 
         long updates = without.Updates + during.Updates;
         table.Add(program.Name, CpuTime(members), (after.CpuTime - before.CpuTime).TotalMicroseconds / updates);
-        table.Add(program.Name, new(Name(members, "peak memory"), "MiB", Mark.OfEarlier(0.6)), guard.PeakMebibytes);
-        table.Add(program.Name, new(Name(members, "rate between compactions"), "/s"), without.Rate);
+        table.Add(program.Name, new(Name(members, "peak memory"), "MiB", Mark.OfEarlier(0.6)) { IsHeadline = members == 3 }, guard.PeakMebibytes);
+        table.Add(program.Name, new(Name(members, "rate between compactions"), "/s") { IsHeadline = members == 3 }, without.Rate);
         table.Add(program.Name, new(Name(members, "share of that rate during one"), "", new Mark(0.9, IsMinimum: true)), during.Rate / without.Rate);
         int driver = (int)((after.DriverTime - before.DriverTime).TotalMicroseconds / updates);
         Console.Error.WriteLine($"    compactions ran for {(int)during.Time.TotalMilliseconds} ms; the driver took {driver} µs for an update");

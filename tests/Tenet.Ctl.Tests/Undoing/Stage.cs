@@ -97,7 +97,7 @@ internal sealed class Stage(string url, IAsyncDisposable? member = null) : IAsyn
     /// <summary>Lets the tool call a server that passes reads and transactions on, and knows nothing of Tenet's own services.</summary>
     public Task RelayAsync() => StartRelayAsync([]);
 
-    /// <summary>The same, but it passes changes on too, without their authors. So answers an older member that has got those revisions in a snapshot.</summary>
+    /// <summary>The same, but it passes changes on too, without their authors. An older member does that for revisions that it got in a snapshot.</summary>
     public Task RelayWithoutAuthorsAsync()
     {
         var changes = ClientMethod.Of(Routes.Changes);

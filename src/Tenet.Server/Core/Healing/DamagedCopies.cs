@@ -189,7 +189,7 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
     {
         if (_files.FileExists(ReportPath))
             Move(ReportPath, Path.Combine(InData(name), DataFiles.DamageReport));
-        environment.Log.Warn("the damaged data was set aside; delete it when nobody needs it", new LogField("path", InData(name)));
+        environment.Log.Warn("the earlier data was set aside; delete it when nobody needs it", new LogField("path", InData(name)));
         foreach (string old in Names.Where(other => other != name).SkipLast(CopiesMax - 1))
         {
             _files.DeleteDirectory(InData(old));
