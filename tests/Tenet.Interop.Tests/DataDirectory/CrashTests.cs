@@ -84,7 +84,7 @@ public sealed class CrashTests
 
         string key = $"key/{writer}/{random.Next(KeysOfEach)}";
         long value = ledger.NextValue(key);
-        GrpcReply<PutResponse> reply = await client.PutAsync(key, value.ToString(CultureInfo.InvariantCulture));
+        GrpcReply<PutResponse> reply = await client.PutAsync(key, TextOf(value));
         Assert.True(reply.Status == 0, $"{reply.Status} {reply.Text}");
         ledger.Acknowledge(key, value, reply.Value.Header.Revision);
     }
@@ -98,7 +98,8 @@ public sealed class CrashTests
         {
             string key = kv.Key.ToStringUtf8();
             Assert.False(key.StartsWith("refused/", StringComparison.Ordinal), $"round {round}: {key} was refused and is there");
-            found[key] = long.Parse(kv.Value.Span, CultureInfo.InvariantCulture);
+            found[key] = long.Parse(kv.Value.Span[..kv.Value.Span.IndexOf((byte)' ')], CultureInfo.InvariantCulture);
+            Assert.True(kv.Value.ToStringUtf8() == TextOf(found[key]), $"round {round}: {key} begins as {found[key]} and has other bytes after that");
         }
 
         foreach ((string key, long acknowledged, long sent) in ledger.Keys())
@@ -108,6 +109,9 @@ public sealed class CrashTests
             Assert.True(value <= sent, $"round {round}: {key} is {value}, which was never sent");
         }
     }
+
+    /// <summary>Every eighth value repeats its number up to the size of a pod.</summary>
+    private static string TextOf(long value) => string.Concat(Enumerable.Repeat(string.Create(CultureInfo.InvariantCulture, $"{value,-7} "), value % 8 == 0 ? 2_000 : 1));
 
     private static ByteString Text(string text) => ByteString.CopyFromUtf8(text);
 

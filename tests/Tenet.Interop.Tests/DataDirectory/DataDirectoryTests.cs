@@ -2,6 +2,7 @@ using System.Globalization;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Shipped.Runtime;
 using Tenet.Interop.Tests.Wire;
 
 namespace Tenet.Interop.Tests.DataDirectory;
@@ -23,6 +24,10 @@ public sealed class DataDirectoryTests
     [InteropFact]
     [Trait("Run", "Long")]
     public async Task Directories_with_many_raft_snapshots_are_interchangeable() => await PassAroundAsync(Binaries.NewEtcd, 3, 3, "--snapshot-count", "100");
+
+    [InteropFact]
+    [Trait("Run", "Long")]
+    public async Task Directories_of_the_last_release_and_this_one_are_interchangeable() => await PassAroundAsync(await Host.ReleasedMemberAsync(SourceTree.LastRelease), 4, 5);
 
     [InteropTheory]
     [NewerEtcdData("Etcd36")]

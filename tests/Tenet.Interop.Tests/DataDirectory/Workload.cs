@@ -90,7 +90,7 @@ internal sealed class Workload(ServerProcess server, SeededRandom random)
                 txn.Failure.Add(new RequestOp { RequestPut = new() { Key = key, Value = key } });
                 return (await server.Client.TxnAsync(txn)).Value.Header.Revision;
             default:
-                byte[] value = new byte[random.Next(1, 2000)];
+                byte[] value = new byte[random.Next(1, random.Chance(0.1) ? 40_000 : 2_000)];
                 random.Fill(value);
                 return (await server.Client.PutAsync(new PutRequest { Key = key, Value = ByteString.CopyFrom(value) })).Value.Header.Revision;
         }

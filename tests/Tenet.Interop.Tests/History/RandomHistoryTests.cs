@@ -53,25 +53,29 @@ public sealed class RandomHistoryTests
     public Task A_second_random_history_gives_the_same_answers() =>
         CompareAsync(Binaries.NewEtcd, ulong.TryParse(Environment.GetEnvironmentVariable("TENET_HISTORY_SEED"), NumberStyles.None, CultureInfo.InvariantCulture, out ulong given) ? given : 77);
 
+    [InteropFact]
+    [Trait("Run", "Long")]
+    public Task A_random_history_of_large_values_gives_the_same_answers() => CompareAsync(Binaries.NewEtcd, 84, podShare: 1);
+
     [InteropTheory]
     [NewerEtcdData("Etcd36")]
     [NewerEtcdData("Etcd37")]
     [Trait("Run", "Long")]
     public Task A_random_history_gives_the_same_answers_as_a_newer_etcd(string etcd) => CompareAsync(Composition.Program(etcd), 3_637);
 
-    private static async Task CompareAsync(ServerBinary reference, ulong seed)
+    private static async Task CompareAsync(ServerBinary reference, ulong seed, double podShare = RandomRequests.UsualPodShare)
     {
         using Scratch scratch = new();
         await using ServerProcess etcd = await ServerProcess.StartAsync(reference, scratch["etcd"]);
         await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"]);
-        await CompareAsync(etcd.Client, subject.Client, $"{subject.Binary}", seed);
+        await CompareAsync(etcd.Client, subject.Client, $"{subject.Binary}", seed, podShare);
     }
 
-    private static async Task CompareAsync(EtcdClient etcd, EtcdClient subject, string subjectName, ulong seed)
+    private static async Task CompareAsync(EtcdClient etcd, EtcdClient subject, string subjectName, ulong seed, double podShare = RandomRequests.UsualPodShare)
     {
         ServerPair pair = new(etcd, subject, subjectName);
         SeededRandom random = new(seed);
-        RandomRequests requests = new(random);
+        RandomRequests requests = new(random) { PodShare = podShare };
         long compacted = 0;
         for (int step = 0; step < Steps; step++)
         {

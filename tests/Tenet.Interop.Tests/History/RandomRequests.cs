@@ -7,10 +7,15 @@ namespace Tenet.Interop.Tests.History;
 /// <summary>Draws requests from a seed. What it draws depends on the seed and on the revision it is told, never on anything else.</summary>
 internal sealed class RandomRequests(SeededRandom random)
 {
+    public const double UsualPodShare = 0.02;
+
     private const int Leases = 6;
 
     /// <summary>The newest revision, which revisions in requests are drawn around.</summary>
     public long Revision { get; set; } = 1;
+
+    /// <summary>The share of the values of random length that can be as large as a pod.</summary>
+    public double PodShare { get; init; } = UsualPodShare;
 
     public long Lease() => 1000 + random.Next(Leases);
 
@@ -61,6 +66,7 @@ internal sealed class RandomRequests(SeededRandom random)
             case 3:
                 range.SortOrder = (RangeRequest.Types.SortOrder)random.Next(3);
                 range.SortTarget = (RangeRequest.Types.SortTarget)random.Next(5);
+                range.Limit = range.SortTarget == RangeRequest.Types.SortTarget.Key ? random.Next(4) : 0;
                 break;
             case 4:
                 range.MinModRevision = random.Next(3) * Revision / 3;
@@ -128,7 +134,7 @@ internal sealed class RandomRequests(SeededRandom random)
     {
         if (random.Chance(0.5))
             return ByteString.CopyFrom((byte)('0' + random.Next(5)));
-        byte[] bytes = new byte[random.Next(random.Chance(0.02) ? 20_000 : 60)];
+        byte[] bytes = new byte[random.Next(random.Chance(PodShare) ? 20_000 : 60)];
         random.Fill(bytes);
         return ByteString.CopyFrom(bytes);
     }

@@ -16,6 +16,10 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
     private const int Keys = 24;
     private const int ValueBytesMax = 2_000;
 
+    // One value in so many is longer by a factor, as a pod is. Members keep, verify and send such values in other ways.
+    private const int ValuesPerPod = 12;
+    private const int PodFactor = 20;
+
     private static readonly Pace Hoarding = new(16_384, 1, TimeSpan.FromSeconds(3));
 
     private readonly Session _session = new(world, port, random, TimeSpan.FromSeconds(10));
@@ -136,7 +140,9 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
     private PutRequest Put(int number)
     {
         string name = string.Create(CultureInfo.InvariantCulture, $"{port.Number}-{_values++} ");
-        string value = string.Concat(Enumerable.Repeat(name, 1 + random.Next(ValueBytesMax) / name.Length));
+        int drawn = random.Next(ValueBytesMax);
+        int bytes = drawn % ValuesPerPod == 0 ? drawn * PodFactor : drawn;
+        string value = string.Concat(Enumerable.Repeat(name, 1 + bytes / name.Length));
         return new PutRequest { Key = Key(number), Value = ByteString.CopyFromUtf8(value), PrevKv = random.Chance(0.5) };
     }
 }
