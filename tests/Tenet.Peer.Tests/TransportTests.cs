@@ -249,6 +249,32 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task A_peer_that_refuses_is_dialled_less_and_less_until_it_dials_itself()
+    {
+        RecordingLog log = new();
+        VirtualClock clock = new();
+        await using PeerNode joining = await PeerNode.StartAsync(1, options: new PeerTransportOptions { Log = log });
+        await using PeerNode leader = await PeerNode.StartAsync(2, options: new PeerTransportOptions { Clock = clock, ReadTimeout = TimeSpan.FromHours(1) });
+        leader.Transport.Update(leader.Member.Members = PeerNode.View((1, joining.Url), (2, leader.Url)));
+        int Refusals() => log.Entries.Count(static entry => entry.Message == "failed to find remote peer in cluster");
+
+        // Each of the two streams is tried after 0.1, 0.2, 0.4, 0.8 and 1.6 s at the earliest.
+        long began = clock.GetTimestamp();
+        await Eventually.TrueAsync("both streams are refused six times", () =>
+        {
+            clock.Advance(TimeSpan.FromMilliseconds(50));
+            return Refusals() >= 12;
+        });
+        Assert.InRange(clock.GetElapsedTime(began).TotalSeconds, 3.1, double.MaxValue);
+
+        // The clock stands still after the shortest pause.
+        PeerNode.Join(joining, leader);
+        await Eventually.TrueAsync("the new member has dialled", () => leader.Transport.Find(1)!.HasStreams);
+        clock.Advance(TimeSpan.FromMilliseconds(100));
+        await ConnectedAsync(joining, leader);
+    }
+
+    [Fact]
     public async Task Remotes_of_a_cluster_that_is_joined_can_be_sent_to()
     {
         await using PeerNode one = await PeerNode.StartAsync(1);

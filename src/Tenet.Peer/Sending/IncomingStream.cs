@@ -20,6 +20,9 @@ internal sealed class IncomingStream : IAsyncDisposable
     /// <summary>The minimum time between two attempts.</summary>
     private static readonly TimeSpan AttemptInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The longest pause after a refusal. Each attempt costs both sides a TLS handshake, and a new member refuses until it has its data.</summary>
+    private static readonly TimeSpan RefusedPauseMax = TimeSpan.FromSeconds(2);
+
     /// <summary>The minimum time between two log lines about dropped messages.</summary>
     private static readonly TimeSpan DropLineInterval = TimeSpan.FromSeconds(1);
 
@@ -33,6 +36,7 @@ internal sealed class IncomingStream : IAsyncDisposable
     private readonly Task _running;
     private StreamAttempt? _attempt;
     private long _dropLineAt;
+    private TimeSpan _refusedPause;
     private volatile bool _isRetired;
 
     public IncomingStream(PeerContext context, PeerLink link, StreamKind kind)
@@ -43,6 +47,13 @@ internal sealed class IncomingStream : IAsyncDisposable
         _receivedBytes = context.Metrics.ReceivedBytes.With(link.HexId);
         _receivedFailures = context.Metrics.ReceivedFailures.With(link.HexId);
         _running = Task.Run(RunAsync);
+    }
+
+    private enum Outcome
+    {
+        Unreachable,
+        Refused,
+        Ended,
     }
 
     /// <summary>True if it has no connection, and will open none.</summary>
@@ -69,12 +80,14 @@ internal sealed class IncomingStream : IAsyncDisposable
             while (!_isRetired)
             {
                 Task pause = Task.Delay(AttemptInterval, _context.Clock, _stopping.Token);
+                Task dialled = _link.NextDial;
+                bool isRefused = false;
                 using (StreamAttempt attempt = new(_context, _stopping.Token))
                 {
                     Volatile.Write(ref _attempt, attempt);
                     try
                     {
-                        await TryOnceAsync(attempt);
+                        isRefused = await TryOnceAsync(attempt) == Outcome.Refused;
                     }
                     catch (Exception failure) when (!_stopping.IsCancellationRequested)
                     {
@@ -86,6 +99,7 @@ internal sealed class IncomingStream : IAsyncDisposable
                 }
 
                 await pause;
+                await BackOffAsync(isRefused, dialled);
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -94,7 +108,17 @@ internal sealed class IncomingStream : IAsyncDisposable
         }
     }
 
-    private async Task TryOnceAsync(StreamAttempt attempt)
+    /// <summary>Waits longer after each refusal in a row. A peer that opens its own stream has accepted this member, which ends the wait.</summary>
+    private async Task BackOffAsync(bool isRefused, Task dialled)
+    {
+        if (isRefused)
+            await dialled.WaitAsync(_refusedPause, _context.Clock, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopping.Token.ThrowIfCancellationRequested();
+        long longer = Math.Min((2 * _refusedPause + AttemptInterval).Ticks, RefusedPauseMax.Ticks);
+        _refusedPause = isRefused && !dialled.IsCompleted ? TimeSpan.FromTicks(longer) : TimeSpan.Zero;
+    }
+
+    private async Task<Outcome> TryOnceAsync(StreamAttempt attempt)
     {
         HttpResponseMessage? response = null;
         bool isOpen = false;
@@ -107,7 +131,7 @@ internal sealed class IncomingStream : IAsyncDisposable
                 _link.Urls.Unreachable(url);
                 _link.Activity.Deactivate("dial", _kind.Name(), refusal);
                 _evidence.OnAnswer();
-                return;
+                return Outcome.Refused;
             }
 
             isOpen = true;
@@ -120,7 +144,7 @@ internal sealed class IncomingStream : IAsyncDisposable
             // end of the process itself.
             if (_evidence.OnFailure(url, failure, _link.Urls.All) && !_link.MayReceive)
                 _context.Local.ReportGone(_link.MemberId);
-            return;
+            return Outcome.Unreachable;
         }
         finally
         {
@@ -147,10 +171,11 @@ internal sealed class IncomingStream : IAsyncDisposable
             }
 
             if (_isRetired && problem is null)
-                return;
+                return Outcome.Ended;
             Line(LogLevel.Warn, "lost TCP streaming connection with remote peer", problem ?? "EOF");
             if (problem is not null)
                 _link.Activity.Deactivate("read", _kind.Name(), problem);
+            return Outcome.Ended;
         }
     }
 

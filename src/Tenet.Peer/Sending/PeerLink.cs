@@ -23,6 +23,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private readonly Lock _lock = new();
     private OutgoingStream? _appends;
     private OutgoingStream? _messages;
+    private TaskCompletionSource _nextDial = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _stopped;
     private int _openIncoming;
     private Version? _version;
@@ -60,6 +61,9 @@ internal sealed class PeerLink : IAsyncDisposable
 
     /// <summary>True if the peer has opened the stream for heartbeats. The other one also ends when the peer's disk stalls.</summary>
     public bool HasDialled => Volatile.Read(ref _messages) is not null;
+
+    /// <summary>Completes when the peer opens its next stream.</summary>
+    public Task NextDial => Volatile.Read(ref _nextDial).Task;
 
     /// <summary>True if a stream from the peer is open, so that messages may still arrive.</summary>
     public bool MayReceive => Volatile.Read(ref _openIncoming) > 0;
@@ -130,6 +134,7 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         before?.Close();
+        Interlocked.Exchange(ref _nextDial, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         Activity.Activate();
         _context.Log.Info(
             "set message encoder", new("from", _context.LocalHexId), new("to", HexId), new("stream-type", stream.Kind.Name()));

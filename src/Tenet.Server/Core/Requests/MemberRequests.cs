@@ -6,6 +6,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Auth;
 using Tenet.Server.Messages;
+using Tenet.Server.Threads;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
 
@@ -37,6 +38,7 @@ internal sealed class MemberRequests
         _member = member;
         _state = state;
         _hooks = hooks;
+        Completions = environment.Completions;
         Ids = new RequestIdGenerator(member.MemberId, member.Clock.GetUtcNow());
         Pending = new PendingRequests();
         Applied = new AppliedIndexWaits(member.Clock, state, environment.Completions);
@@ -54,6 +56,8 @@ internal sealed class MemberRequests
         Leadership = new Leadership(member, state, environment.Peers, environment.Completions, data.Members, inboxes.Consensus);
         Headers = new ResponseHeaders(member, state, data.Store);
     }
+
+    public Completions Completions { get; }
 
     public RequestIdGenerator Ids { get; }
 

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Calls;
@@ -258,7 +257,7 @@ public sealed class MaintenanceService
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         using BackendImage image = _data.Backend.OpenImage();
         using SnapshotGuard guard = new(_member, _data.Backend, context.Account);
-        using FileDigest hash = new();
+        await using SnapshotDigest hash = new(_requests.Completions, context.Account);
         string size = ByteCounts.Format(image.Length);
         _member.Log.Info(
             "sending database snapshot to client",
@@ -273,7 +272,7 @@ public sealed class MaintenanceService
             // Each message owns its bytes: the writer may still hold the last one when the next is made.
             byte[] chunk = GC.AllocateUninitializedArray<byte>((int)Math.Min(SnapshotChunkBytes, image.Length - sent));
             int read = image.Read(chunk);
-            hash.Append(chunk.AsSpan(0, read));
+            await hash.AppendAsync(chunk.AsMemory(0, read));
             sent += read;
             await responses.WriteAsync(
                 new SnapshotResponse
@@ -286,7 +285,7 @@ public sealed class MaintenanceService
                 moreFollows: true);
         }
 
-        byte[] checksum = hash.Finish();
+        byte[] checksum = await hash.FinishAsync();
         _member.Log.Info(
             "sending database sha256 checksum to client",
             new LogField("total-bytes", image.Length),
