@@ -21,11 +21,17 @@ internal sealed class MarkTable(string etcd)
 
     public Report ToReport()
     {
-        string[][] rows = [["", .. _columns, $"÷ {LargeBench.EarlierCommit}", $"÷ {Floor}", "wanted", ""], .. _figures.Select(Row)];
+        string[][] rows = WithoutEmptyColumns([["", .. _columns, $"÷ {LargeBench.EarlierCommit}", $"÷ {Floor}", "wanted", ""], .. _figures.Select(Row)]);
         string Line(string[] cells) => string.Join("  ", cells.Select((cell, column) => cell.PadRight(rows.Max(row => row[column].Length)))).TrimEnd();
 
         string[][] headline = [["", $"Tenet / {etcd}"], .. _figures.Where(static figure => figure.IsHeadline).Select(HeadlineRow)];
         return new Report(string.Join('\n', rows.Select(Line)), Report.Table(rows), Report.Table(headline));
+    }
+
+    private static string[][] WithoutEmptyColumns(string[][] rows)
+    {
+        int[] filled = [.. Enumerable.Range(0, rows[0].Length).Where(column => rows.Skip(1).Any(row => row[column] is not ("" or "–")))];
+        return [.. rows.Select(row => filled.Select(column => row[column]).ToArray())];
     }
 
     private static string Show(double? ratio) => ratio?.ToString("0.00", CultureInfo.InvariantCulture) ?? "–";
