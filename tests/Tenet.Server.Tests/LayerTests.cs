@@ -79,9 +79,9 @@ public sealed partial class LayerTests
     }
 
     [Fact]
-    public void The_specification_lists_each_file_of_the_data_directory()
+    public void The_reference_lists_each_file_of_the_data_directory()
     {
-        string layout = File.ReadAllText(Path.Combine(SourceDirectory(), "../../docs/spec/storage.md")).Split("### 1.2")[0];
+        string layout = File.ReadAllText(Path.Combine(SourceDirectory(), "../../docs/reference/data-directory.md"));
         Assert.All(typeof(DataFiles).GetFields(), name => Assert.Matches($"`(member/)?{Regex.Escape((string)name.GetRawConstantValue()!)}", layout));
     }
 
