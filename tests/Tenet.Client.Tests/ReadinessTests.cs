@@ -64,10 +64,14 @@ public sealed class ReadinessTests(SharedServers servers)
     public async Task A_frozen_endpoint_is_left_and_taken_back_without_a_call(ServerKind kind)
     {
         await using TenetClient client = await LinkedClientAsync(kind);
-        _links["a:1"].Block();
+
+        // The link must freeze on the write itself. A PING or a window update may be on its way out, and a write that waits behind that
+        // was never sent, so the client rightly repeats it at the other endpoint.
+        Task frozen = _links["a:1"].BlockAtAsync("frozen");
 
         // Calls take turns, so one of each pair meets the frozen endpoint. The read waits there behind the blocked write.
-        Task[] writes = [client.Kv.PutAsync("ready", ""), client.Kv.PutAsync("ready", "")];
+        Task[] writes = [client.Kv.PutAsync("ready", "frozen"), client.Kv.PutAsync("ready", "frozen")];
+        await frozen.WaitAsync(Eventually.Limit);
         await await Task.WhenAny(writes);
         Task reads = Task.WhenAll(client.Kv.GetAsync("ready"), client.Kv.GetAsync("ready"));
         await _clock.AdvanceUntilAsync("the calls have ended", () => reads.IsCompleted && writes.All(static write => write.IsCompleted));

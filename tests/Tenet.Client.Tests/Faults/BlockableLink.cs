@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text;
 
 namespace Tenet.Client.Tests.Faults;
 
@@ -9,8 +10,17 @@ namespace Tenet.Client.Tests.Faults;
 internal sealed class BlockableLink
 {
     private TaskCompletionSource _open = Opened();
+    private Trigger? _trigger;
 
     public void Block() => Interlocked.Exchange(ref _open, new(TaskCreationOptions.RunContinuationsAsynchronously));
+
+    /// <summary>Blocks when this text is about to be sent, and completes then.</summary>
+    public Task BlockAtAsync(string text)
+    {
+        Trigger trigger = new(Encoding.UTF8.GetBytes(text), new(TaskCreationOptions.RunContinuationsAsynchronously));
+        Volatile.Write(ref _trigger, trigger);
+        return trigger.Fired.Task;
+    }
 
     public void Unblock() => Interlocked.Exchange(ref _open, Opened()).TrySetResult();
 
@@ -44,6 +54,16 @@ internal sealed class BlockableLink
         return open;
     }
 
+    private void BlockIfDue(ReadOnlySpan<byte> sent)
+    {
+        if (Volatile.Read(ref _trigger) is not { Fired.Task.IsCompleted: false } trigger || sent.IndexOf(trigger.Text) < 0)
+            return;
+        Block();
+        trigger.Fired.SetResult();
+    }
+
+    private sealed record Trigger(byte[] Text, TaskCompletionSource Fired);
+
     private sealed class LinkStream(Stream inner, BlockableLink link) : Stream
     {
         public override bool CanRead => true;
@@ -65,6 +85,7 @@ internal sealed class BlockableLink
 
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
+            link.BlockIfDue(buffer.Span);
             await link._open.Task.WaitAsync(cancellationToken);
             await inner.WriteAsync(buffer, cancellationToken);
         }
