@@ -175,6 +175,9 @@ long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.
 long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
 
+area soak
+long soak            300s  command='tests/Tenet.Soak/run.sh 3 --seed 1' needs='native clients firewall' reads='tests/Tenet.Soak tests/Tenet.Simulation/Checking :!*.md' alone=yes
+
 area checkout
 # These run the gate's tests. The other pages are left to the gate, because their tests need no program.
 readme='README.md dev eng Tenet.slnx src apps tests bench packaging :!*/*.md'

@@ -27,5 +27,10 @@ jobs:
     with:
       name: fuzz
       command: ./dev fuzz --count 200000 --seed ${{ github.run_number }}
+  soak:
+    uses: ./.github/workflows/test.yml
+    with:
+      name: soak
+      command: ./dev tools firewall clients && ./dev soak 60 --seed ${{ github.run_number }}
   platforms:
     uses: ./.github/workflows/platforms.yml

@@ -30,4 +30,6 @@ jobs:
         if: failure()
         with:
           name: ${{ inputs.name }}-results
-          path: artifacts/test-results
+          path: |
+            artifacts/test-results
+            artifacts/soak

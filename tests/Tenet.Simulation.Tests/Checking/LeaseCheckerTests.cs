@@ -78,7 +78,7 @@ public sealed class LeaseCheckerTests
     public void A_clock_that_runs_fast_may_end_a_lease_a_little_early()
     {
         Revoke(at: 109.5);
-        Assert.Null(new LeaseChecker(_reference, _history.Operations, _options with { ClockRateMax = 1.1 }).Check(Seconds(200), default));
+        Assert.Null(new LeaseChecker(_reference.Leases, _history.Operations, _options with { ClockRateMax = 1.1 }).Check(Seconds(200), default));
     }
 
     private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
@@ -96,5 +96,5 @@ public sealed class LeaseCheckerTests
         _history.Invoke(new LeaseKeepAliveRequest { ID = 7 }, 0, 1, 0, Seconds(from))
             .Answer(new LeaseKeepAliveResponse { ID = 7, TTL = ttl }, _history.Next(), Seconds(to));
 
-    private Violation? Check(double at) => new LeaseChecker(_reference, _history.Operations, _options).Check(Seconds(at), default);
+    private Violation? Check(double at) => new LeaseChecker(_reference.Leases, _history.Operations, _options).Check(Seconds(at), default);
 }

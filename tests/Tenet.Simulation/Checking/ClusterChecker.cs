@@ -103,7 +103,7 @@ internal sealed class ClusterChecker
         long[] compactions = [.. Reference.Compactions.Select(static compaction => compaction.Revision)];
         foreach (WatchRecord watch in History.Watches)
             Require(WatchChecker.Check(watch, Reference.Keys, compactions));
-        Require(new LeaseChecker(Reference, History.Operations, _options).Check(_now(), canExpire ? _raft.LastElection : _now()));
+        Require(new LeaseChecker(Reference.Leases, History.Operations, _options).Check(_now(), canExpire ? _raft.LastElection : _now()));
     }
 
     private bool Remember(CheckFailedException failure)

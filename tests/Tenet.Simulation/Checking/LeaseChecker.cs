@@ -6,7 +6,7 @@ namespace Tenet.Simulation.Checking;
 /// Leases live as long as they were promised to, counted in the world's time from the last acknowledged grant or renewal, and end after that
 /// (docs/spec/api.md, 2.4).
 /// </summary>
-internal sealed class LeaseChecker(ReferenceState reference, IReadOnlyList<Operation> operations, CheckerOptions options)
+internal sealed class LeaseChecker(IEnumerable<LeaseLife> leases, IReadOnlyList<Operation> operations, CheckerOptions options)
 {
     /// <summary>How much later than invoked a call without an answer may still renew a lease.</summary>
     private static readonly TimeSpan CallMax = TimeSpan.FromSeconds(10);
@@ -20,7 +20,7 @@ internal sealed class LeaseChecker(ReferenceState reference, IReadOnlyList<Opera
             .ToLookup(static operation => ((LeaseKeepAliveRequest)operation.Request).ID);
         ILookup<long, Operation> revocations = operations.Where(static operation => operation.Request is LeaseRevokeRequest)
             .ToLookup(static operation => ((LeaseRevokeRequest)operation.Request).ID);
-        foreach (LeaseLife life in reference.Leases)
+        foreach (LeaseLife life in leases)
         {
             string? problem = CheckNotEarly(life, renewals[life.Id], revocations[life.Id])
                 ?? CheckNotDenied(life, renewals[life.Id])
