@@ -165,7 +165,7 @@ internal sealed class ClusterHistory : IDisposable
         }
     }
 
-    /// <summary>Asks the other endpoints for their cluster. Void locks count as held meanwhile, so it waits only for answers that matter.</summary>
+    /// <summary>Asks the other endpoints for their cluster. Until this ends, locks that a restore has ended still seem held, so it waits only for answers that matter.</summary>
     private async Task<bool> HasTakenOverAsync(RoutedEndpoint first, ulong clusterId, Epoch epoch)
     {
         long askedAt = _time.Milliseconds();

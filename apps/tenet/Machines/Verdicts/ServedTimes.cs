@@ -19,7 +19,7 @@ internal sealed class ServedTimes(IFileSystem files, string memberDirectory)
     /// <summary>An election does not end a period.</summary>
     private const long ElectionMillis = 5_000;
 
-    private readonly string _path = Path.Combine(memberDirectory, "served");
+    private readonly string _path = Path.Combine(memberDirectory, DataFiles.Served);
     private volatile Period[]? _noted;
 
     /// <summary>Notes that the member has a leader. There is no fsync, so a power cut may end the last period half a minute early.</summary>

@@ -3,7 +3,7 @@ using Tenet.State.Backends.Checkpoints;
 
 namespace Tenet.Server;
 
-/// <summary>All that Tenet adds to etcd's data directory. docs/spec/storage.md, 1.1, has the same list, with the formats.</summary>
+/// <summary>All that Tenet adds to etcd's data directory. docs/reference/data-directory.md has the same list, with the formats.</summary>
 internal static class DataFiles
 {
     // In the directory "member". They belong to its log and database, and are deleted, restored or set aside with them.
@@ -16,6 +16,7 @@ internal static class DataFiles
     public const string Times = "times";
     public const string Journal = "journal";
     public const string Standby = "standby";
+    public const string Served = "served";
     public const string Timeline = TimelineOrigin.FileName;
     public const string RestoreTest = "archive-proof";
     public const string PastRead = "archive-read";

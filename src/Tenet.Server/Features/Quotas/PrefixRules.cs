@@ -45,7 +45,7 @@ internal sealed class PrefixRules(LocalMember member, MvccStore store, PrefixAdm
             ? (Phrases.Counted(fill.Keys, "key"), "--keys COUNT")
             : (ByteCounts.Format(fill.Bytes), "--bytes SIZE");
         string text = $"{name} has {amount}, {Phrases.Percent(FillOf(fill))} of its quota.";
-        string remedy = $"Delete keys there, or raise the limit with `tenetctl quota set {Phrases.Argument(name, "PREFIX")} {flag}`.";
+        string remedy = $"Delete keys there, or have root raise the limit with `tenetctl quota set {Phrases.Argument(name, "PREFIX")} {flag}`.";
         return FillOf(fill) >= 1
             ? Finding.Of("prefix-full", Levels.Critical, "A prefix is full", $"{text} New keys are refused.", remedy, name)
             : Finding.Of("prefix-nearly-full", Levels.Warning, "A prefix is nearly full", text, remedy, name);
