@@ -37,7 +37,7 @@ internal static class PeerVersion
 
     /// <summary>
     /// True if a member of this version applies all requests exactly as this one does. Older patch versions of etcd have differences
-    /// (docs/migration.md), which could make the data of members differ.
+    /// (docs/reference/migration.md), which could make the data of members differ.
     /// </summary>
     public static bool AppliesAlike(Version server) => server == Own || server.Minor switch
     {

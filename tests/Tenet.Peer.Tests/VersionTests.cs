@@ -2,7 +2,7 @@ namespace Tenet.Peer.Tests;
 
 public sealed class VersionTests
 {
-    /// <summary>What differs, and since when, is in docs/migration.md.</summary>
+    /// <summary>What differs, and since when, is in docs/reference/migration.md.</summary>
     [Theory]
     [InlineData("3.4.40", false)]
     [InlineData("3.5.30", false)]

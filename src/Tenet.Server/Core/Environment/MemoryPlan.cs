@@ -2,7 +2,7 @@ using Tenet.Foundation.Guests;
 
 namespace Tenet.Server;
 
-/// <summary>How a member divides its memory (docs/operations/limits.md). The upper limits of its buffers are reached with about 3 GiB.</summary>
+/// <summary>How a member divides its memory (docs/reference/memory.md). The upper limits of its buffers are reached with about 3 GiB.</summary>
 /// <param name="FirstHeapBytes"><see cref="HeapBytes"/> at the start.</param>
 internal readonly record struct MemoryPlan(long FirstHeapBytes)
 {

@@ -24,7 +24,7 @@ internal sealed class AuditLog : IDisposable
     /// <summary>The outcome of a change that may have been applied.</summary>
     public const string Unknown = "unknown";
 
-    /// <summary>The version of the lines (docs/operations/audit.md, fields).</summary>
+    /// <summary>The version of the lines (docs/reference/audit-log.md, fields).</summary>
     private const int FormatVersion = 1;
 
     /// <summary>After a write, lines gather for so long. A wake-up for each line would cost more CPU time than the line.</summary>

@@ -5,7 +5,7 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Features.Audit;
 
-/// <summary>What happens to a machine or a member without a client's call (docs/operations/audit.md, machines and members).</summary>
+/// <summary>What happens to a machine or a member without a client's call (docs/reference/audit-log.md, machines and members).</summary>
 /// <param name="Method">Its name in the audit log.</param>
 /// <param name="Name">The name of the machine or member; empty if it is not known.</param>
 /// <param name="PeerUrl">Its peer URL; empty if it is not known.</param>

@@ -23,7 +23,7 @@ internal enum Urgency
 internal sealed record DueDefragmentation(Urgency Urgency, string Reason, string? Obstacle);
 
 /// <summary>
-/// Which limit is nearest, and what a compaction or a defragmentation would gain (docs/operations/space.md). It is a pure function of the facts. Upkeep
+/// Which limit is nearest, and what a compaction or a defragmentation would gain (docs/reference/space.md). It is a pure function of the facts. Upkeep
 /// acts on it, the admission waits by it, and <c>usage</c> and <c>status</c> print it.
 /// </summary>
 internal sealed class UpkeepDecision
