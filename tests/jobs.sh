@@ -186,6 +186,7 @@ gate dev              20s  project=Dev needs=solution reads=.ci
 gate reference         5s  project=Reference
 long dev-long         60s  project=Dev reads=.ci
 long reference-long   20s  project=Reference
+long site            180s  command=eng/site/build.sh reads='*.md docs eng/site src' alone=yes
 long readme-try      140s  project=Interop needs='native image-tools' tests=.The_commands_of_the_README reads='README.md dev' alone=yes
 long readme-user     600s  command='eng/test-readme.sh user' reads="$readme" alone=yes
 long readme-root     600s  command='eng/test-readme.sh root' reads="$readme" alone=yes
