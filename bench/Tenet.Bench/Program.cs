@@ -7,6 +7,12 @@ using Tenet.Bench.Large;
 using Tenet.Bench.Overload;
 using Tenet.Bench.Pages;
 
+if (args is ["chart"])
+{
+    RatioChart.Write();
+    return 0;
+}
+
 if (BenchOptions.Parse(args) is not { Help: false } options)
 {
     Console.Error.WriteLine(BenchOptions.Usage);

@@ -8,7 +8,7 @@ internal static partial class MarkedTables
     /// <summary>The page that gets a report's summary instead of its tables.</summary>
     public const string Readme = "README.md";
 
-    private const string End = "<!-- /bench -->";
+    public const string End = "<!-- /bench -->";
 
     public static IReadOnlyList<string> Pages { get; } = ["docs/performance.md", "docs/operations/sizing.md", Readme];
 

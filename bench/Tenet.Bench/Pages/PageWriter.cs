@@ -40,6 +40,8 @@ internal sealed class PageWriter(string command, string caption)
             File.WriteAllText(page, text);
             Console.Error.WriteLine($"bench: wrote the table of \"{command}\" into {page}");
         }
+
+        RatioChart.Write();
     }
 
     private static PageWriter? Refuse(string reason)

@@ -61,6 +61,28 @@ public sealed class BenchTableTests
         Assert.DoesNotContain("\n|", rest, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_chart_shows_the_figures_of_the_tables()
+    {
+        string page = Document.Text(RatioChart.Page);
+
+        Assert.True(RatioChart.Draw(page) == Document.Text(RatioChart.Image), "the chart is out of date: run ./dev bench chart");
+    }
+
+    [Theory]
+    [InlineData("| idle, memory | 10 MiB | 12.3 MiB | 1.23 |", "memory of an idle member", "1.23")]
+    [InlineData("| a new member gets 60,000 objects: rate | 1,000 MB/s | 1 MB/s | 2,000 MB/s |", "time until a new member has the data", "0.50")]
+    [InlineData("| memory of the largest member | 100 MiB → 45 MiB (0.45) | 1 → 1 (1.00) |", "memory at 200 updates a second", "0.45")]
+    public void A_new_figure_changes_its_bar(string row, string label, string ratio)
+    {
+        string name = row[..(row.IndexOf('|', 1) + 1)];
+        string page = string.Join('\n', Document.Text(RatioChart.Page).Split('\n').Select(line => line.StartsWith(name, StringComparison.Ordinal) ? row : line));
+
+        string bar = RatioChart.Draw(page).Split($">{label}</text>")[1].Split("</text>")[0];
+
+        Assert.EndsWith($">{ratio}", bar, StringComparison.Ordinal);
+    }
+
     private static string? Write(string page, string arguments)
     {
         BenchOptions? options = BenchOptions.Parse(arguments.Split(' '));
