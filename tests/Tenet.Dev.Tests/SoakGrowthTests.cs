@@ -21,6 +21,13 @@ public sealed class SoakGrowthTests
     public void A_bound_that_is_reached_early_is_not_reported() => Assert.False(Grows(Log, static at => Math.Min(at, Samples / 3) * Mebibyte));
 
     [Fact]
+    public void A_file_with_a_known_bound_may_rise_up_to_it()
+    {
+        Assert.False(Grows(Log with { Bound = Mebibyte }, static at => at * 2000));
+        Assert.True(Grows(Log with { Bound = Mebibyte }, static at => at * 3000));
+    }
+
+    [Fact]
     public void Rotation_is_not_reported() => Assert.False(Grows(Log, static at => at % 20 * Mebibyte));
 
     [Fact]

@@ -71,7 +71,7 @@ internal sealed class SoakRun(TimeSpan length, ulong seed, string scratch, strin
         }
 
         string[] growing = [.. growth.Growing.Select(static gauge => $"{gauge.Name} of {gauge.Owner}")];
-        SoakFailedException.ThrowUnless(growing.Length == 0, $"these were still growing in the last third of the run: {string.Join(", ", growing)}");
-        RunLog.Say("nothing grows, but the archive and the copies of damaged data");
+        SoakFailedException.ThrowUnless(growing.Length == 0, $"these have passed their bounds, or were still growing in the last third of the run: {string.Join(", ", growing)}");
+        RunLog.Say("nothing grows without a bound");
     }
 }

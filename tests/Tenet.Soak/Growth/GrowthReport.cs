@@ -12,8 +12,8 @@ internal enum Unit
 /// <summary>One thing that is measured over time.</summary>
 internal sealed record Gauge(string Owner, string Name, Unit Unit)
 {
-    /// <summary>True if its bound lies beyond a soak.</summary>
-    public bool MayGrow { get; init; }
+    /// <summary>For what may rise throughout a soak: the value that it must never pass.</summary>
+    public long? Bound { get; init; }
 }
 
 /// <summary>
@@ -32,7 +32,8 @@ internal sealed class GrowthReport(IReadOnlyList<Dictionary<Gauge, long>> sample
     private readonly Gauge[] _gauges =
         [.. samples.SelectMany(static sample => sample.Keys).Distinct().OrderBy(static gauge => gauge.Owner).ThenBy(static gauge => gauge.Unit).ThenBy(static gauge => gauge.Name)];
 
-    public IEnumerable<Gauge> Growing => _gauges.Where(gauge => !gauge.MayGrow && Median(gauge, 2, 3) > (RiseMax * Median(gauge, 1, 3)) + Noise(gauge));
+    public IEnumerable<Gauge> Growing =>
+        _gauges.Where(gauge => gauge.Bound is { } bound ? Peak(gauge) > bound : Median(gauge, 2, 3) > (RiseMax * Median(gauge, 1, 3)) + Noise(gauge));
 
     public string Table()
     {

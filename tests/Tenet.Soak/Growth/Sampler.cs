@@ -7,6 +7,9 @@ namespace Tenet.Soak.Growth;
 /// <summary>Measures each member's process and files, and the archive, every ten seconds. It also reads the metrics, as Prometheus would.</summary>
 internal sealed partial class Sampler(Site site, string results)
 {
+    private const long Mebibyte = 1 << 20;
+    private const string Damaged = "tenet/data/member.damaged-*";
+
     private readonly List<Dictionary<Gauge, long>> _samples = [];
 
     public IReadOnlyList<Dictionary<Gauge, long>> Samples => _samples;
@@ -72,25 +75,38 @@ internal sealed partial class Sampler(Site site, string results)
         long Field(string name) => long.Parse(Digits().Match(status.First(line => line.StartsWith(name, StringComparison.Ordinal))).Value, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Files whose names differ only in numbers count together. The manual bounds the copies of damaged data by their number.</summary>
+    /// <summary>Files whose names differ only in numbers count together.</summary>
     private static IEnumerable<(Gauge, long)> OfFiles(Machine machine)
     {
         foreach (FileInfo file in new DirectoryInfo(machine.Disk.Path).EnumerateFiles("*", SearchOption.AllDirectories))
         {
             string path = Path.GetRelativePath(machine.Disk.Path, file.FullName);
-            if (path.Contains("member.damaged-", StringComparison.Ordinal))
-                yield return (new(machine.Name, "tenet/data/member.damaged-*", Unit.File) { MayGrow = true }, file.Length);
-            else
-                yield return (new(machine.Name, Numbers().Replace(path, "*"), Unit.File), file.Length);
+            string name = path.Contains("member.damaged-", StringComparison.Ordinal) ? Damaged : Numbers().Replace(path, "*");
+            yield return (new(machine.Name, name, Unit.File) { Bound = BoundOf(name) }, file.Length);
         }
     }
+
+    /// <summary>The load does not bring these files to their bounds early (docs/reference/data-directory.md). Each gets room for the write that passes its bound.</summary>
+    private static long? BoundOf(string file) => file switch
+    {
+        "tenet/data/member/times" => 6 * Mebibyte,
+        "tenet/data/member/journal" => 9 * Mebibyte,
+
+        // It is rewritten from 1 MiB on, because most of its records are compacted by then.
+        "tenet/data/member/checkpoint" or "audit.log" => 2 * Mebibyte,
+        "audit-*.log" => 4 * Mebibyte,
+
+        // Three databases of the quota's size.
+        Damaged => 3 * 256 * Mebibyte,
+        _ => null,
+    };
 
     /// <summary>The archive keeps every write for seven days.</summary>
     private IEnumerable<(Gauge, long)> OfArchive()
     {
         FileInfo[] objects = new DirectoryInfo(site.ArchiveDirectory).GetFiles("*", SearchOption.AllDirectories);
-        yield return (new("archive", "size", Unit.File) { MayGrow = true }, objects.Sum(static file => file.Length));
-        yield return (new("archive", "objects", Unit.Count) { MayGrow = true }, objects.Length);
+        yield return (new("archive", "size", Unit.File) { Bound = long.MaxValue }, objects.Sum(static file => file.Length));
+        yield return (new("archive", "objects", Unit.Count) { Bound = long.MaxValue }, objects.Length);
     }
 
     [GeneratedRegex(@"\d+")]
