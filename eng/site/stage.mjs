@@ -61,16 +61,17 @@ function stage(page, files) {
 }
 
 /**
- * The pages with which the rows of a table, or the items of a list, begin.
+ * The pages with which the rows of a table, or the items of a list, begin. A page gets only one place in the navigation.
  * @param {string} page
  * @param {string} text
  * @returns {Entry[]}
  */
 function rowsOf(page, text) {
-  return [...text.matchAll(/^[|-] \[([^\]]+)\]\(([^)#]+\.md)\)/gm)].map(([, name, target]) => {
+  return [...text.matchAll(/^[|-] \[([^\]]+)\]\(([^)#]+\.md)\)/gm)].flatMap(([, name, target]) => {
     const file = path.join(path.dirname(page), target);
-    unlisted.delete(file);
-    return { name: name.endsWith('.md') ? titleOf(file) : name, href: hrefFrom(contents, file), items: indexes.includes(file) ? rowsOf(file, read(file)) : undefined };
+    if (!unlisted.delete(file)) return [];
+    const items = indexes.includes(file) ? rowsOf(file, read(file)) : undefined;
+    return { name: name.endsWith('.md') ? titleOf(file) : name, href: hrefFrom(contents, file), items };
   });
 }
 
@@ -87,13 +88,14 @@ for (const file of files) {
 const unlisted = new Set([...files].filter(file => file.endsWith('.md') && !['README.md', 'CHANGELOG.md', contents].includes(file)).sort());
 /** @type {Entry[]} */
 const chapters = read(contents).split('\n## ').slice(1).map(chapter => ({ name: chapter.split('\n')[0], items: rowsOf(contents, chapter) }));
+chapters.push({ name: '.NET packages', items: rowsOf('README.md', read('README.md')) });
 chapters.push({ name: 'Parts of the repository', items: [...unlisted].map(file => ({ name: titleOf(file), href: hrefFrom(contents, file) })) });
 
 // JSON is YAML too.
 write('docs/toc.yml', JSON.stringify([{ name: 'Contents', href: 'README.md' }, ...chapters]));
 write('toc.yml', JSON.stringify([
   { name: 'Manual', href: 'docs/', topicHref: contents },
-  { name: '.NET API', href: 'api/' },
+  { name: '.NET API', href: 'api/', topicHref: 'api/Tenet.Client.yml' },
   { name: 'Changes', href: 'CHANGELOG.md' },
 ]));
 write('icon.png', fs.readFileSync(path.join(root, 'eng/icon.png')));
