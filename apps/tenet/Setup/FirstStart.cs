@@ -53,7 +53,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         {
             Task<int> running = runMember(["--config-file", installation.ConfigurationPath]);
             if (await BecomesReadyAsync(() => running.IsCompleted))
-                Print($"{serves}There is no tenet.service, so it runs until this command ends. The same command starts it again.\n{more}");
+                Print($"{serves}There is no tenet.service, so it runs until this command ends. To start it again, run 'tenet --config-file' with that file.\n{more}");
             return await running;
         }
 

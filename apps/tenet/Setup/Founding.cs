@@ -56,6 +56,8 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         Placement found = await new PlannedStart(installation.Member, _environment, this).TryAsync(new FoundingFiles(installation.Member, _environment).HasDatabase, removedId: 0);
         if (found is Placement.Wait wait)
             throw new IOException(wait.Reason);
+        if (restore is ArchiveRequest)
+            RemarkOnRestoredState();
     }
 
     public Task<ClusterPlan> ReadAsync(CancellationToken cancellation) =>
@@ -83,6 +85,15 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
             _archive?.Release(mark.ClusterId);
             throw;
         }
+    }
+
+    private void RemarkOnRestoredState()
+    {
+        string path = Path.Combine(installation.Member.MemberDirectory, TimelineOrigin.FileName);
+        if (WholeFile.ReadOrEmpty(_environment.Files, path) is not { Length: > 0 } text)
+            return;
+        TimelineOrigin origin = TimelineOrigin.Parse(text, path);
+        Remarks.Insert(0, $"Restored {origin.Fork}, without any later write. The cluster goes on at revision {origin.Fork.Revision + (long)origin.RevisionBump}.");
     }
 
     private static ClusterRecord? RecordIn(string path)

@@ -87,8 +87,10 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
 
     private static void RequireRestorable(Installation installation, RestoreRequest restore, byte[]? keys)
     {
-        if (restore is ArchiveRequest { Source: null } && (installation.Machine.Options.Archive is null || (keys is null && !installation.IsConfigured)))
-            throw new CommandException(ExitCode.BadArguments, "--restore needs --backup-url, and as --backup-key-file the key that was kept");
+        if (restore is ArchiveRequest { Source: null } && installation.Machine.Options.Archive is null)
+            throw new CommandException(ExitCode.BadArguments, "--restore needs --backup-url, the address of the archive");
+        if (restore is ArchiveRequest { Source: null } && keys is null && !installation.IsConfigured)
+            throw new CommandException(ExitCode.BadArguments, "--restore needs --backup-key-file, your copy of the cluster's backup.keys");
 
         // The data of an interrupted restore has served nobody, and is made again.
         if (installation.HasLog && !installation.IsFounding)

@@ -10,6 +10,7 @@ internal sealed class Assessment
 {
     public const int BlockedCode = 7;
     public const int CannotTellCode = 8;
+    public const string Backup = "snapshot save before.db";
 
     private readonly Course _course;
     private readonly MemberFacts? _candidate;
@@ -59,7 +60,7 @@ internal sealed class Assessment
 
     private string Step(MemberFacts member)
     {
-        string backup = Members.All(one => one.Pages?.IsTenet == _course.IsBack) ? "Save a backup first: `tenetctl snapshot save before.db`. " : "";
+        string backup = Members.All(one => one.Pages?.IsTenet == _course.IsBack) ? $"Save a backup first: `tenetctl {Backup}`. " : "";
         string change = _course.IsBack
             ? $"stop Tenet there, and start etcd {ClusterVersion} on its data directory, without Tenet's own flags"
             : "stop etcd there, and start Tenet with the same settings and data directory";

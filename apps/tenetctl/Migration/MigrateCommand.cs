@@ -40,11 +40,17 @@ internal static class MigrateCommand
             session.WritesWarnings = globals.Debug.Value;
             Finding[] settings = await SettingsCheck.RunAsync(tenet.Value, invocation.Arguments);
             Assessment assessment = await AssessAsync(globals, session, http.Value, settings, new Course(back.Value, downtime.Value));
-            session.Display.Show(MigrationReport.Of(assessment, session.InAdvice));
+            session.Display.Show(MigrationReport.Of(assessment, line => session.InAdvice(WithOneMember(line, assessment, globals))));
             return assessment.Verdict.ExitCode;
         };
         return command;
     }
+
+    /// <summary>A snapshot is refused with several endpoints, and a migration is given all of them.</summary>
+    private static string WithOneMember(string line, Assessment assessment, GlobalFlags globals) =>
+        assessment.Members.FirstOrDefault(static member => !member.Member.IsLearner && member.Url.Length > 0) is { } source
+            ? line.Replace($"tenetctl {Assessment.Backup}", new AdvisedCommands(globals, source.Url).Of(Assessment.Backup), StringComparison.Ordinal)
+            : line;
 
     private static async Task<Assessment> AssessAsync(GlobalFlags globals, Session session, IReadOnlyList<string> httpEndpoints, Finding[] settings, Course course)
     {

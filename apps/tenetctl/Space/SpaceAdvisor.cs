@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Client.Space;
 using Tenet.Ctl.Changes;
+using Tenet.Ctl.Connection;
 using Tenet.Foundation.Text;
 using Tenet.Offline.Space;
 using Tenet.Protocol.Space;
@@ -96,7 +97,7 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
         if (_limit.Summary.Length > 0)
             yield return _limit.Summary.Replace("`", "", StringComparison.Ordinal);
         if (Has(SpaceSteps.Compact) && _limit.IsFull)
-            yield return "A compaction keeps the deletions of its own revision. If the last write deleted many keys, write once after these steps, and run usage again.";
+            yield return "If the last write deleted many keys, this compaction cannot free them yet. In that case, write any key after these steps, and run usage again.";
         if (space.Decision is null)
             yield return "A larger --quota-backend-bytes on all members gives space too.";
     }

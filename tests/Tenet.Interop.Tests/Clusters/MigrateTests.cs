@@ -36,6 +36,25 @@ public sealed class MigrateTests
     });
 
     [InteropFact]
+    public Task The_backup_that_it_advises_works_as_printed_when_all_members_are_named() => Cluster.RunAsync(Settings, Composition.Programs(Composition.NNN), async cluster =>
+    {
+        await SaysAsync(cluster, "0 ready equal");
+        using Scratch scratch = new();
+        ServerBinary tool = Binaries.Built("tenetctl");
+        await File.WriteAllTextAsync(scratch["tenetctl"], $"#!/bin/sh\nexec {tool.FileName} {string.Join(' ', tool.Prefix)} \"$@\"\n");
+        string all = string.Join(',', cluster.Members.Select(static member => member.ClientUrl));
+        foreach (string migrate in new[] { $"tenetctl migrate --endpoints {all}", $"export ETCDCTL_ENDPOINTS={all}; tenetctl migrate" })
+        {
+            await Tool.OutputAsync("sh", "-ec", $"""
+                cd {scratch.Path}; chmod +x tenetctl; PATH=$PWD:$PATH
+                {migrate} >report
+                eval "$(sed -n 's/.*Save a backup first: `\([^`]*\)`.*/\1/p' report)"
+                rm before.db
+                """);
+        }
+    });
+
+    [InteropFact]
     public Task It_writes_nothing_and_no_compaction_makes_equal_data_differ() => Cluster.RunAsync(Settings, Composition.Programs("Etcd3530 Etcd3516 Tenet"), async cluster =>
     {
         ClusterMember first = cluster.Members[0];

@@ -32,7 +32,17 @@ public sealed class LostClusterTests
         Assert.EndsWith("\n2\n", (await next.RunAsync("tenetutl", ["backup", "get", "a", .. archive])).Output);
         await next.ServeAsync(restore);
         Assert.Equal("2", await next.ControlAsync("--cacert", production["pki/ca.crt"], "get", "a", "--print-value-only"));
-        await next.Member!.StopAsync();
+        Assert.Matches(@"Restored revision (\d) of 20\S+Z, without any later write\. The cluster goes on at revision 100000000\1\.", next.Member!.Log);
+        await next.Member.StopAsync();
+
+        // The restore itself cannot be repeated, so the message must name another way to start.
+        Assert.Contains("To start it again, run 'tenet --config-file' with that file", next.Member.Log);
+        await using (RunningProgram again = RunningProgram.Start(Binaries.Built("tenet"), ["--config-file", next["tenet.yaml"]]))
+        {
+            await again.Ready.WaitAsync(Eventually.Limit);
+            Assert.Equal("2", await next.ControlAsync("get", "a", "--print-value-only"));
+            await again.StopAsync();
+        }
 
         next.Programs = await ReleasedAsync();
         ToolResult verified = await next.RunAsync("tenetutl", ["backup", "verify", .. archive]);

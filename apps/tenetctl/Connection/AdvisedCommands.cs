@@ -1,12 +1,11 @@
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
-using Tenet.Ctl.Connection;
 
-namespace Tenet.Ctl.Space;
+namespace Tenet.Ctl.Connection;
 
 /// <summary>Writes commands for a shell, with the user's connection flags. A flag beside its variable is an error.</summary>
 /// <param name="globals">The flags that the commands repeat.</param>
-/// <param name="endpoint">The member that they must go to, because only it knows what fits; null for the user's endpoints.</param>
+/// <param name="endpoint">The one member that they must go to; null for the user's endpoints.</param>
 internal sealed class AdvisedCommands(GlobalFlags globals, string? endpoint)
 {
     public string Slow(string arguments) => Of(IsInEnvironment(globals.CommandTimeout) ? arguments : $"--command-timeout=10m {arguments}");
