@@ -46,8 +46,11 @@ internal sealed class OperatorTasks(Site site, Application application, Cancella
     {
         await leader.CtlAsync("usage");
         await leader.CtlAsync("top");
-        await leader.CtlAsync("history", "/soak/limited/", "--since=10s");
-        await leader.CtlAsync("diff", "/soak/small/", "--from=10s");
+
+        // A time could lie in the last outage. Nobody knows its revision, and the commands refuse to guess.
+        long earlier = Math.Max(1, application.Recorder.Revision - 500);
+        await leader.CtlAsync("history", "/soak/limited/", $"--since={earlier}");
+        await leader.CtlAsync("diff", "/soak/small/", $"--from={earlier}");
         await leader.CtlAsync("export", "/soak/large/");
         await leader.TryAsync("tenetctl", "status", $"--bundle={Path.Combine(site.Scratch, "bundle.json")}");
         string[] curl = ["--silent", "--show-error", "--fail", "--noproxy", "*", "--cacert", leader.Pki("ca.crt"), "--cert", leader.Pki("root.crt"), "--key", leader.Pki("root.key")];
