@@ -5,8 +5,13 @@ namespace Tenet.Peer;
 /// <summary>The metrics of peer connections, with etcd's names (docs/spec/api.md, part 7).</summary>
 internal sealed class PeerMetrics(MetricRegistry registry)
 {
+    /// <summary>The series of the last removed members stay, so that a scrape sees how they ended.</summary>
+    private const int RemovedMax = 3;
+
     private static readonly double[] RoundTripBounds = Histogram.ExponentialBounds(0.0001, 2, 16);
     private static readonly double[] SnapshotBounds = Histogram.ExponentialBounds(0.1, 2, 10);
+
+    private readonly Queue<string> _removed = new();
 
     public MetricFamily<Gauge> ActivePeers { get; } = registry.Gauges(
         "etcd_network_active_peers", "1 while the peer can be reached.", "Local", "Remote");
@@ -55,4 +60,26 @@ internal sealed class PeerMetrics(MetricRegistry registry)
 
     public MetricFamily<Histogram> SnapshotReceiveTime { get; } = registry.Histograms(
         "etcd_network_snapshot_receive_total_duration_seconds", "Time from the start of a snapshot's arrival until Raft has heard of it.", SnapshotBounds, "From");
+
+    /// <summary>Notes that a member has left for good. Each healing can give a member another ID, so old series must not pile up.</summary>
+    public void OnRemoved(string hexId)
+    {
+        string oldest;
+        lock (_removed)
+        {
+            _removed.Enqueue(hexId);
+            if (_removed.Count <= RemovedMax)
+                return;
+            oldest = _removed.Dequeue();
+        }
+
+        foreach (MetricFamily<Gauge> family in new[] { ActivePeers, KnownPeers, SnapshotsOnTheWay, SnapshotsArriving })
+            family.Remove(oldest);
+        foreach (MetricFamily<Counter> family in new[] { DisconnectedPeers, SentBytes, SentFailures, ReceivedBytes, ReceivedFailures })
+            family.Remove(oldest);
+        foreach (MetricFamily<Counter> family in new[] { SnapshotsSent, SnapshotsNotSent, SnapshotsReceived, SnapshotsNotReceived })
+            family.Remove(oldest);
+        foreach (MetricFamily<Histogram> family in new[] { RoundTripTime, SnapshotSendTime, SnapshotReceiveTime })
+            family.Remove(oldest);
+    }
 }

@@ -117,6 +117,8 @@ public sealed class PeerTransport : IPeerTransport
                     continue;
                 _stopping.RemoveAll(static task => task.IsCompleted);
                 _stopping.Add(EndAsync(link));
+                if (members.WasRemoved(link.MemberId))
+                    _metrics.OnRemoved(link.HexId);
                 context.Log.Info("removed remote peer", new("local-member-id", context.LocalHexId), new("removed-remote-peer-id", link.HexId));
             }
 

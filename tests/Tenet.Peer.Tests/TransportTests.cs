@@ -207,6 +207,21 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task The_metrics_do_not_grow_with_each_member_that_is_replaced()
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1);
+        for (ulong id = 0xa1; id <= 0xa9; id++)
+        {
+            ClusterView view = PeerNode.View((1, one.Url), (2, "http://127.0.0.1:1"), (id, "http://127.0.0.1:1")) with { Removed = [id - 1] };
+            one.Member.Members = view;
+            one.Transport.Update(view);
+        }
+
+        Assert.DoesNotMatch("\"a[1-5]\"", one.Page());
+        Assert.All(["2", "a6", "a8", "a9"], id => Assert.Contains($"etcd_network_known_peers{{Local=\"1\",Remote=\"{id}\"}}", one.Page()));
+    }
+
+    [Fact]
     public async Task A_moved_peer_stays_connected_when_a_request_to_its_former_address_fails_late()
     {
         await using PeerNode one = await PeerNode.StartAsync(1, options: new PeerTransportOptions { WriteTimeout = TimeSpan.FromHours(1) });

@@ -105,6 +105,13 @@ public sealed class MetricFamily<T> : IMetricFamily
         return metric;
     }
 
+    /// <summary>Takes the series whose last label has this value off the page.</summary>
+    internal void Remove(string lastValue)
+    {
+        lock (_adding)
+            Volatile.Write(ref _series, Array.FindAll(_series, one => one.Values[^1] != lastValue));
+    }
+
     private T Add(ReadOnlySpan<string> values)
     {
         lock (_adding)
