@@ -5,6 +5,9 @@ namespace Tenet.Soak.Machines;
 /// <summary>A machine with a network namespace and a disk of its own. There is no systemd, so <c>init</c> and <c>join</c> go on as the member.</summary>
 internal sealed class Machine
 {
+    /// <summary>A defragmentation takes the members in turn, and each of them yields to the load.</summary>
+    private static readonly TimeSpan CommandMax = TimeSpan.FromMinutes(5);
+
     private readonly string _network;
     private readonly string _log;
     private volatile Process? _member;
@@ -84,7 +87,7 @@ internal sealed class Machine
     /// <summary>Runs one of Tenet's tools here, where <c>tenetctl</c> acts as root.</summary>
     public async Task<ToolResult> TryAsync(string program, params string[] arguments)
     {
-        ToolResult result = await Tool.RunAsync("nsenter", [$"--net={_network}", Binaries.Built(program).Path, .. arguments], environment: Variables);
+        ToolResult result = await Tool.RunAsync("nsenter", [$"--net={_network}", Binaries.Built(program).Path, .. arguments], environment: Variables, timeout: CommandMax);
         string output = result.Output.Length > 4000 ? result.Output[..4000] + "…\n" : result.Output;
         RunLog.Append("commands.log", $"{this}$ {program} {string.Join(' ', arguments)}\nexit {result.ExitCode}: {output}{result.Errors}");
         return result;
