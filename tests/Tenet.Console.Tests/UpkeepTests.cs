@@ -68,12 +68,14 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
                 await window.ChooseAsync($"Maintain {next}", "Make leader…");
                 await window.Button("Make leader").ClickAsync();
                 await Expect(window.Dialog()).ToHaveCountAsync(0);
+                await window.CloseNoticeAsync("Make leader: done");
                 await Expect(window.TableRow(next).Locator(".tag")).ToHaveTextAsync("leader");
 
                 int chosen = round % 3;
                 await window.ChooseAsync($"Maintain m{chosen + 1}", "Defragment…");
                 await window.Button("Defragment").ClickAsync();
                 await Expect(window.Dialog()).ToHaveCountAsync(0);
+                await window.CloseNoticeAsync("Defragment: done");
                 Assert.Contains($"etcd_disk_backend_defrag_duration_seconds_count {(round / 3) + 1}\n", members[chosen].Metrics.Text());
             }
         }

@@ -57,6 +57,9 @@ public sealed class Window : IAsyncDisposable
         await Page.GetByRole(AriaRole.Menuitem, new() { Name = item }).Locator("visible=true").ClickAsync();
     }
 
+    /// <summary>Closes a notice. Notices go only at a click after their first seconds, so those of a fast test pile up over the button that it wants next.</summary>
+    public Task CloseNoticeAsync(string text) => Page.Locator(".toast", new() { HasText = text }).GetByRole(AriaRole.Button, new() { Name = "Close" }).ClickAsync();
+
     public async Task SignInAsync(string name, string password)
     {
         ILocator dialog = Page.GetByRole(AriaRole.Dialog);
