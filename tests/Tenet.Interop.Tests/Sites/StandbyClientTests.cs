@@ -58,7 +58,13 @@ public sealed class StandbyClientTests : IAsyncLifetime
         await SetUpAsync(voters: 1);
         Assert.Equal(First.Url, await IssueAsync());
         Assert.Equal([First.Url], await File.ReadAllLinesAsync(First["pki/endpoints"]));
-        ToolResult health = await _standby.TryControlAsync("endpoint", "health", "--cluster");
+
+        // A standby measures its lag once a second, from the time when it has a connection to the leader.
+        ToolResult health = await Eventually.GetAsync("it has measured its lag", async _ =>
+        {
+            ToolResult result = await _standby.TryControlAsync("endpoint", "health", "--cluster");
+            return result.Errors.Contains("cannot tell its lag yet", StringComparison.Ordinal) ? null : result;
+        });
         Assert.Equal((0, ""), (health.ExitCode, health.Errors));
         Assert.Contains($"{_standby.Url} is healthy: this standby is", health.Output);
         Assert.Contains(_standby.Url, await First.ControlAsync("defrag", "--cluster", "--command-timeout=30s"));
