@@ -1,14 +1,11 @@
-using System.Runtime.CompilerServices;
 using Tenet.Protocol.Authpb;
 using Tenet.State.Auth;
 using Tenet.State.Tests.Apply;
+using Tenet.State.Tests.Mvcc;
 using Kind = Tenet.Protocol.Authpb.Permission.Types.Type;
 
 namespace Tenet.State.Tests.Auth;
 
-/// <summary>These tests measure the heap, so no other test runs beside them.</summary>
-[CollectionDefinition(nameof(AuthMemoryTests), DisableParallelization = true)]
-[Collection(nameof(AuthMemoryTests))]
 public sealed class AuthMemoryTests
 {
     [Theory]
@@ -19,13 +16,8 @@ public sealed class AuthMemoryTests
     [InlineData(3, 2, 50, 2_000)]
     public void The_estimate_is_above_the_heap_that_is_used_but_not_twice_as_much(int users, int roles, int permissions, int nameLength)
     {
-        AuthView?[] views = new AuthView?[3];
-        long estimate = 0;
-        for (int i = 0; i < views.Length; i++)
-            estimate = Fill(out views[i], users, roles, permissions, nameLength);
-
-        // The median, because the test host and the array pool also allocate and free.
-        long used = Enumerable.Range(0, views.Length).Select(i => BytesFreedWith(ref views[i])).Order().ElementAt(1);
+        long estimate = Fill(out AuthView view, users, roles, permissions, nameLength);
+        long used = HeapSize.Of(view);
 
         Assert.InRange(estimate, used, 2 * used);
     }
@@ -57,16 +49,8 @@ public sealed class AuthMemoryTests
         Assert.Equal(0, restarted.Auth.MemoryBytes);
     }
 
-    private static long BytesFreedWith(ref AuthView? view)
-    {
-        long before = GC.GetTotalMemory(forceFullCollection: true);
-        view = null;
-        return before - GC.GetTotalMemory(forceFullCollection: true);
-    }
-
     /// <summary>The bits of a user's number choose its roles, so the combinations differ. Each user has been checked once.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static long Fill(out AuthView? view, int users, int roles, int permissions, int nameLength)
+    private static long Fill(out AuthView view, int users, int roles, int permissions, int nameLength)
     {
         using StateFixture state = new();
         state.EnableWith("u");

@@ -25,13 +25,13 @@ internal static class HeapSize
     }
 
     /// <summary>A file or a lock must not be copied, because the finalizer of the copy would close its handle.</summary>
-    private static bool IsCounted(object value) => value is not (IDisposable or Delegate or string or Lock);
+    private static bool IsCounted(object value) => value is not (IDisposable or Delegate or Lock);
 
     private static long Shallow(object value)
     {
         Func<object, object> clone = Clone;
         long before = GC.GetAllocatedBytesForCurrentThread();
-        GC.KeepAlive(clone(value));
+        GC.KeepAlive(value is string text ? new string(text.AsSpan()) : clone(value));
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }
 
