@@ -87,7 +87,7 @@ public sealed class PeriodicTaskTests
         TestMember founder = TestMember.Started();
         founder.Run(founder.Member.StopAsync());
         TimeSpan often = TimeSpan.FromSeconds(1);
-        return TestMember.Started(
+        TestMember member = TestMember.Started(
             founder.Disk,
             options => options with
             {
@@ -100,6 +100,11 @@ public sealed class PeriodicTaskTests
                 CorruptCheckTime = often,
             },
             replace: environment => environment with { KeepsTimes = true, Archive = new DirectoryStore(founder.Disk, "/archive"), Plan = plan ?? new Machine(), Machine = new Machine() });
+
+        // The first run of the plan goes on in the thread pool, and RunFor does not wait for that.
+        PeriodicTask planning = member.Member.Turns.OfType<PeriodicTask>().Single(static task => task.Name == "plan");
+        member.RunUntil(() => planning.WakeAt != long.MaxValue);
+        return member;
     }
 
     private static void Plant(PeriodicTask task, Func<Task> run) =>
