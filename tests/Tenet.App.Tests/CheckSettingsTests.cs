@@ -71,6 +71,20 @@ public sealed class CheckSettingsTests : IDisposable
     [InlineData(Set + " [--max-wals=$(HIDDEN)]", 8, "outside the file")]
     public void A_file_is_judged_as_the_server_would_and_its_secrets_stay_in_it(string text, int exitCode, string says) => Says(Save("file", text), exitCode, says);
 
+    [Theory]
+    [InlineData("ETCD_PROXY=on", "obstacle", "--proxy=on is not supported")]
+    [InlineData("ETCD_PROXY=off", "note", "--proxy is a flag of etcd 3.5 and has no effect")]
+    [InlineData("ETCD_DISCOVERY=http://127.0.0.1:1/token", "obstacle", "--discovery is not supported")]
+    [InlineData("ETCD_PROXY=on\nETCD_SNAPSHOT_COUNT=$COUNT", "note", "--proxy=on is not supported")]
+    public void An_old_flag_gets_one_remark_which_says_whether_it_is_refused(string text, string level, string says)
+    {
+        string path = Save("file", text);
+        using StringWriter output = new();
+        CheckCommand.Run([path], output);
+        string remark = Assert.Single(output.ToString().Split('\n'), line => line.Contains(": --", StringComparison.Ordinal));
+        Assert.StartsWith($"{level}: {path}: {says}", remark, StringComparison.Ordinal);
+    }
+
     [LinuxFact]
     public void An_installed_unit_is_read_with_its_drop_ins_and_the_files_that_they_name()
     {

@@ -20,7 +20,8 @@ internal sealed partial class Remarks(string path)
 
     public IEnumerable<string> Lines()
     {
-        foreach ((string level, string text) in _all.Distinct())
+        // The server may warn of what it also refuses. The refusal was added first, so it stays.
+        foreach ((string level, string text) in _all.DistinctBy(static remark => remark.Text))
             yield return Line(level, text);
         if (!HasObstacle && !HasUnknown)
             yield return Line("note", "Tenet accepts these settings. Certificates and data were not opened");

@@ -58,6 +58,14 @@ internal static class StartChecks
         return refusals;
     }
 
+    /// <summary>Why a flag of etcd 3.5 is refused: it asks for another kind of process or cluster. Null if it only has no effect.</summary>
+    public static string? RefusalOfRetired(FlagValues flags, string name) => name switch
+    {
+        "proxy" when flags.Text(name) != "off" => $"--proxy={flags.Text(name)} is not supported: etcd 3.6 removed the v2 proxy; use tenet grpc-proxy or tenet gateway",
+        "discovery" when flags.Text(name).Length > 0 => "--discovery is not supported: etcd 3.6 removed the v2 discovery; use --discovery-endpoints and --discovery-token",
+        _ => null,
+    };
+
     private static StartCheck Listening(string flag) => new(flags => CheckListening(flags, flag), flag);
 
     private static void CheckListening(FlagValues flags, string flag)
@@ -107,15 +115,10 @@ internal static class StartChecks
             throw new FlagsRefusedException("--advertise-client-urls is required when --listen-client-urls is set explicitly");
     }
 
-    /// <summary>
-    /// Refuses flags of etcd 3.5 that ask for another kind of process or cluster. Others without an effect only cause a warning.
-    /// </summary>
     private static void CheckRetired(FlagValues flags)
     {
-        if (flags.Text("proxy") is not "off" and var proxy)
-            throw new FlagsRefusedException($"--proxy={proxy} is not supported: etcd 3.6 removed the v2 proxy; use tenet grpc-proxy or tenet gateway");
-        if (flags.Text("discovery").Length > 0)
-            throw new FlagsRefusedException("--discovery is not supported: etcd 3.6 removed the v2 discovery; use --discovery-endpoints and --discovery-token");
+        if ((RefusalOfRetired(flags, "proxy") ?? RefusalOfRetired(flags, "discovery")) is { } refusal)
+            throw new FlagsRefusedException(refusal);
     }
 
     private static void CheckDiscovery(FlagValues flags)

@@ -40,7 +40,7 @@ internal static class StartWarnings
         }
 
         foreach (Flag retired in FlagTable.All.Where(flag => flag.Standing == FlagStanding.Retired && flags.IsGiven(flag.Name)))
-            yield return $"--{retired.Name} is a flag of etcd 3.5 and has no effect: {retired.Help}";
+            yield return StartChecks.RefusalOfRetired(flags, retired.Name) ?? $"--{retired.Name} is a flag of etcd 3.5 and has no effect: {retired.Help}";
         if (flags.Text("discovery-fallback") == "proxy")
             yield return "--discovery-fallback=proxy has no effect: only exit is supported";
     }
