@@ -37,7 +37,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     /// <exception cref="OperationCanceledException">The user has interrupted the command.</exception>
     public async Task<MemberListResponse> RunAsync()
     {
-        ClusterSurvey survey = await FirstSurveyAsync();
+        ClusterSurvey survey = await ShowWaitAsync(FirstSurveyAsync());
         Member? joining = survey.Members.FirstOrDefault(member => member.PeerURLs.Order(StringComparer.Ordinal).SequenceEqual(peerUrls));
         Member? leaving = Find(survey.Members.Where(member => member != joining));
 
@@ -107,6 +107,14 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     }
 
     private Member? Find(IEnumerable<Member> members) => new MemberIdentifier(old).Find(members);
+
+    /// <summary>A survey waits for a dead member until the command's timeout. A terminal must not look stuck meanwhile.</summary>
+    private async Task<ClusterSurvey> ShowWaitAsync(Task<ClusterSurvey> survey)
+    {
+        using ProgressLine progress = new(session.Console);
+        progress.Show("waiting for each member to answer");
+        return await survey;
+    }
 
     private async Task<ClusterSurvey> FirstSurveyAsync()
     {
@@ -261,7 +269,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
 
     private async Task RemoveAsync(Member leaving, CancellationToken cancellation)
     {
-        ClusterSurvey survey = await ClusterSurvey.TakeAsync(session, _client, _anonymous, linearizable: true).WaitAsync(cancellation);
+        ClusterSurvey survey = await ShowWaitAsync(ClusterSurvey.TakeAsync(session, _client, _anonymous, linearizable: true).WaitAsync(cancellation));
         Member[] staying = [.. survey.Voters.Where(member => member.ID != leaving.ID)];
         survey.RequireQuorum(staying, $"the cluster without {ClusterSurvey.NameOf(leaving)}");
         MemberAnswer[] others = [.. staying.Select(survey.AnswerOf).OfType<MemberAnswer>()];
