@@ -371,6 +371,18 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
     }
 
     [BrowserFact]
+    public async Task A_notice_that_is_repeated_stands_once()
+    {
+        await Store.Kv.PutAsync("greeting", "hello");
+        await using Window window = await OpenAsync("keys/greeting");
+        await window.Page.EvaluateAsync("delete Navigator.prototype.clipboard");
+        for (int click = 0; click < 3; click++)
+            await window.Button("Copy").ClickAsync();
+        await window.SeesAsync("Copied");
+        Assert.Equal(1, await window.Page.Locator(".toast").CountAsync());
+    }
+
+    [BrowserFact]
     public async Task JSON_is_written_only_if_it_was_edited_and_formatted_only_on_demand()
     {
         const string Stored = """{"uri":"\/api","note":"a\u003cb, {c}","none":[],"big":12345678901234567890}""" + "\n";

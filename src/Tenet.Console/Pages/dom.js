@@ -73,8 +73,9 @@ document.body.append(toasts);
 
 /** Tells something, with an action if there is one. It stays for some seconds, and then until somebody goes on: whoever looks away does not miss it. */
 export function tell(text, action = undefined, { isProblem = false } = {}) {
-  // What fails every few seconds is told once.
-  if (isProblem) for (const old of [...toasts.children]) if (old.firstChild.textContent === text) old.remove();
+  // A repeated notice stands once, so that notices do not pile up. An earlier "Undo" stays, because it undoes another change.
+  const isReplaced = old => old.firstChild.textContent === text && (isProblem || !old.querySelector('.link'));
+  for (const old of [...toasts.children].filter(isReplaced)) old.remove();
   const toast = h('div', { class: isProblem ? 'toast problem' : 'toast' }, h('span', {}, text));
   const run = async () => {
     toast.remove();
