@@ -96,8 +96,8 @@ internal sealed partial class Sampler(Site site, string results)
         "tenet/data/member/checkpoint" or "audit.log" => 2 * Mebibyte,
         "audit-*.log" => 4 * Mebibyte,
 
-        // A member that was replaced starts again with one segment. It keeps --max-wals=2 of about 64 MB, and a third until the next purge.
-        "tenet/data/member/wal/*.wal" => 3 * 64 * Mebibyte,
+        // A member that was replaced starts again with one segment. Each has about 64 MB, and one more stays until the next purge.
+        "tenet/data/member/wal/*.wal" => (Site.WalSegments + 1) * 64 * Mebibyte,
 
         // Three databases of the quota's size.
         Damaged => 3 * 256 * Mebibyte,

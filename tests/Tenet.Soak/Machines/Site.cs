@@ -6,10 +6,13 @@ namespace Tenet.Soak.Machines;
 /// <summary>Three voters and a standby on one switch, as <c>tenet init</c> and <c>tenet join</c> set them up. Clients run in this process, on the same switch.</summary>
 internal sealed partial class Site(IReadOnlyList<Machine> machines, Volume share, string scratch)
 {
+    /// <summary>How many WAL segments a member keeps.</summary>
+    public const int WalSegments = 2;
+
     /// <summary>Short periods and small limits, so that whatever is bounded reaches its bound within a quarter of an hour.</summary>
     private static readonly string[] s_flags =
     [
-        "--backup-interval=2s", "--auto-compaction-retention=3m", "--corrupt-check-time=2m", "--max-wals=2", "--max-snapshots=2", "--snapshot-count=5000",
+        "--backup-interval=2s", "--auto-compaction-retention=3m", "--corrupt-check-time=2m", $"--max-wals={WalSegments}", "--max-snapshots=2", "--snapshot-count=5000",
         "--memory-limit=256MiB", "--quota-backend-bytes=268435456", "--console=write", "--listen-metrics-urls=http://0.0.0.0:2381", "--metrics=extensive",
         "--audit-log-strict", "--audit-log-reads=/soak/large/", """--audit-log-rotation-config-json={"maxsize": 1, "maxbackups": 2}""",
     ];
