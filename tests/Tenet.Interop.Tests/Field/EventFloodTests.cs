@@ -41,7 +41,13 @@ public sealed class EventFloodTests(ITestOutputHelper output) : IAsyncLifetime
         JsonNode quota = JsonNode.Parse(await CtlAsync("quota", "list", "--write-out=json"))![0]!;
         output.WriteLine($"{_rounds} rounds of work, {quota.ToJsonString()}, {refusals.Length} refusals: {refusals.FirstOrDefault()}");
         Assert.InRange((int)quota["bytes"]!, LimitBytes - 2 * EventBytes, LimitBytes + Flooders * EventBytes);
-        Assert.Equal(Flooders * EventsEach - (int)quota["keys"]!, refusals.Length);
+
+        // The API server can write an Event of its own at its start, and the quota counts that too.
+        string[] keys = (await CtlAsync("get", "--prefix", "--keys-only", Prefix)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        string[] others = [.. keys.Where(static key => !key.StartsWith($"{Prefix}default/flood", StringComparison.Ordinal))];
+        output.WriteLine($"other Events: {string.Join(", ", others)}");
+        Assert.Equal(keys.Length, (int)quota["keys"]!);
+        Assert.Equal(Flooders * EventsEach - refusals.Length, keys.Length - others.Length);
         Assert.All(refusals, static refusal => Assert.Contains(Prefix, refusal));
         Assert.Equal("", await CtlAsync("alarm", "list"));
         await OnceAsync("get", "--raw=/readyz");
