@@ -99,8 +99,8 @@ public sealed class FloodTests
         Socket[] sockets = [.. Enumerable.Range(0, 150).Select(static _ => new Socket(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096, SendBufferSize = 4096 })];
         try
         {
-            int[] rounds = await Task.WhenAll(sockets.Select(socket => SendUntilBlockedAsync(socket, member.Server.Port, settings)));
-            Assert.All(rounds, static count => Assert.InRange(count, 0, 20));
+            bool[] areClosed = await Task.WhenAll(sockets.Select(socket => SendUntilClosedAsync(socket, member.Server.Port, settings)));
+            Assert.DoesNotContain(false, areClosed);
             await member.PutAsync("meanwhile", 1);
         }
         finally
@@ -166,23 +166,25 @@ public sealed class FloodTests
         }
     }
 
-    /// <returns>How often the bytes were sent before the member stopped reading or closed the connection.</returns>
-    private static async Task<int> SendUntilBlockedAsync(Socket socket, int port, byte[] bytes)
+    /// <summary>
+    /// A member answers such a flood with GOAWAY, drops what still comes for a second, and closes the connection. How many bytes fit into that second
+    /// depends only on the machine.
+    /// </summary>
+    /// <returns>False if the connection is still open after ten seconds.</returns>
+    private static async Task<bool> SendUntilClosedAsync(Socket socket, int port, byte[] bytes)
     {
         await socket.ConnectAsync(System.Net.IPAddress.Loopback, port);
         await socket.SendAsync(Http2Caller.Preface.ToArray());
-        int rounds = 0;
+        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(10));
         try
         {
-            for (; rounds < 100; rounds++)
-                await socket.SendAsync(bytes).WaitAsync(TimeSpan.FromSeconds(10));
+            while (true)
+                await socket.SendAsync(bytes, limit.Token);
         }
-        catch (Exception end) when (end is TimeoutException or SocketException)
+        catch (Exception end) when (end is OperationCanceledException or SocketException)
         {
-            // Both are what the caller should get.
+            return end is SocketException;
         }
-
-        return rounds;
     }
 
     private readonly record struct Ending(int Status, string Text);
