@@ -68,14 +68,16 @@ internal static class Launcher
             return Done;
         }
 
-        if (Configure(flags, parsed.Rest, arguments, out TracingSettings? tracing, out ProcessLog log) is not { } options)
+        if (Configure(flags, parsed.Rest, arguments, out TracingSettings? tracing, out ProcessLog log, out IDisposable? machineLock) is not { } options)
         {
+            machineLock?.Dispose();
             log.Dispose();
             return Failed;
         }
 
         if (!options.EnablePprof)
             DiagnosticSocket.Remove();
+        using (machineLock)
         using (log)
         using (options.AuditLog)
         {
@@ -101,9 +103,10 @@ internal static class Launcher
     /// Reads the configuration file or the environment variables, opens the log and checks the flags. Returns null after errors were
     /// reported.
     /// </summary>
-    private static TenetOptions? Configure(FlagValues flags, IReadOnlyList<string> rest, string[] arguments, out TracingSettings? tracing, out ProcessLog log)
+    private static TenetOptions? Configure(
+        FlagValues flags, IReadOnlyList<string> rest, string[] arguments, out TracingSettings? tracing, out ProcessLog log, out IDisposable? machineLock)
     {
-        tracing = null;
+        (tracing, machineLock) = (null, null);
         Dictionary<string, string> variables = Variables();
         // Until the log is configured, lines go to etcd's default output.
         bool formatIsGiven = flags.IsGiven("log-format") || variables.ContainsKey("ETCD_LOG_FORMAT");
@@ -114,6 +117,8 @@ internal static class Launcher
         {
             string file = ConfigurationFile.PathOf(flags, variables);
             flags = Complete(flags, rest, variables, log);
+            if (flags.Text("pki-dir") is { Length: > 0 } pki)
+                machineLock = MachineLock.Take(pki, Configuration.Options(flags).Member);
             log = Configuration.Log(flags).Open(TimeProvider.System);
             if (file.Length > 0)
                 log.Info("loaded server configuration, other configuration command line flags and environment variables will be ignored if provided", new LogField("path", file));

@@ -25,16 +25,7 @@ internal static class MemberProcess
         using TracerProvider? spans = Tracing.Start(tracing, log);
         using StopSignals signals = new();
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);
-        MachineKeeper? keeper;
-        try
-        {
-            keeper = await MachineKeeper.StartAsync(options, TimeProvider.System, log);
-        }
-        catch (IOException problem)
-        {
-            return FailToStart(problem, log);
-        }
-
+        MachineKeeper? keeper = await MachineKeeper.StartAsync(options, TimeProvider.System, log);
         Task<Verdict> ended = keeper?.Ended ?? new TaskCompletionSource<Verdict>().Task;
         int code;
         await using (keeper)

@@ -14,6 +14,7 @@ internal static class MachineLayout
     public const string Record = "record";
     public const string Mark = "mark";
     public const string TokenId = "token-id";
+    public const string Lock = "lock";
     public const string Superseded = "superseded";
     public const string Removed = "removed";
     public const string Clone = "clone";

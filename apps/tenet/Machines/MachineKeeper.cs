@@ -39,15 +39,10 @@ internal sealed class MachineKeeper : IAsyncDisposable
 
     /// <summary>Gets the verdict, and renews what has run out while the machine was off. A failure does not stop the member's start.</summary>
     /// <returns>Null if the member has no such machine.</returns>
-    /// <exception cref="IOException">Its peer address is in use.</exception>
     public static async Task<MachineKeeper?> StartAsync(TenetOptions options, TimeProvider clock, ILog log)
     {
         if (options.Machine is not Machine machine)
             return null;
-
-        // A second process on this very machine must not take itself for a clone, and store that.
-        foreach (EtcdUrl url in options.ListenPeerUrls)
-            MemberRun.RefuseTakenAddress(url, options.SocketReuse);
         MachineKeeper keeper = new(machine, clock, log);
         await keeper._duties.TryAsync(Certificates, () => Task.Run(machine.Certificates.FinishKeyChange));
         await keeper._duties.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
