@@ -112,8 +112,17 @@ public sealed class S3Store : IArchiveStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Delete(string name, CancellationToken cancellation) =>
-        _calls.Run($"delete {Place}{name}", end => _client.DeleteObjectAsync(_bucket, _prefix + name, end), cancellation);
+    public void Delete(string name, CancellationToken cancellation)
+    {
+        try
+        {
+            _calls.Run($"delete {Place}{name}", end => _client.DeleteObjectAsync(_bucket, _prefix + name, end), cancellation);
+        }
+        catch (IOException failure) when (failure.InnerException is AmazonS3Exception { StatusCode: System.Net.HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
+        {
+            // Google Cloud Storage answers so if the object is gone already.
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose()

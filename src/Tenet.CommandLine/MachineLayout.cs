@@ -10,6 +10,12 @@ internal static class MachineLayout
     /// <summary>The folder of all files below.</summary>
     public const string Pki = "pki";
 
+    /// <summary>The folder in which a command builds the next files.</summary>
+    public const string Staged = "staged";
+
+    /// <summary>The same once the command has decided. No member starts while it exists.</summary>
+    public const string Switch = "switch";
+
     public const string ArchiveKeys = "backup.keys";
     public const string Record = "record";
     public const string Mark = "mark";

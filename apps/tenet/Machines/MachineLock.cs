@@ -15,15 +15,18 @@ internal static class MachineLock
 
     /// <summary>Comes before the process writes anything. An older version has locked only its database.</summary>
     /// <returns>The lock; null if its file cannot be made, as on a full disk. The database's own lock then still guards the data.</returns>
-    /// <exception cref="IOException">Another process runs on these files.</exception>
+    /// <exception cref="IOException">Another process runs on these files, or they are half switched.</exception>
     public static IDisposable? Take(string pkiDirectory, MemberOptions member)
     {
         IFile? file = null;
         bool TryToTake() => !IsLocked(member.BackendPath) && (file ??= Open(Path.Combine(pkiDirectory, MachineLayout.Lock)))?.TryLock(FileLockKind.Flock) != false;
-        if (SpinWait.SpinUntil(TryToTake, WaitMax))
+        bool isTaken = SpinWait.SpinUntil(TryToTake, WaitMax);
+        if (isTaken && !Directory.Exists(Path.Combine(pkiDirectory, MachineLayout.Switch)))
             return file;
         file?.Dispose();
-        throw new IOException($"another process runs on {pkiDirectory} and {member.DataDirectory}, perhaps in another container. Stop one of the two");
+        throw new IOException(isTaken
+            ? "'tenet init' or 'tenet join' has not finished changing this machine's files. Repeat that command"
+            : $"another process runs on {pkiDirectory} and {member.DataDirectory}, perhaps in another container. Stop one of the two");
     }
 
     private static bool IsLocked(string path)

@@ -1,6 +1,7 @@
 using Tenet.App.Machines;
 using Tenet.Archive;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 
 namespace Tenet.App.Setup;
@@ -11,37 +12,58 @@ internal static class ArchiveAccess
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstBackupWait = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="IOException">This machine could not continue the archive.</exception>
-    public static void Require(IArchiveStore? store, CancellationToken cancellation)
+    /// <summary>Leaves nothing in the archive. So a bucket that forbids deletions is not written.</summary>
+    public static ArchiveFacts Examine(IArchiveStore store, Timelines seen, CancellationToken cancellation)
     {
+        bool allowsDeletions = AllowsDeletions(store, cancellation);
+        return new((seen.Newest() ?? (seen.All is [.., var last] ? last : null))?.Cluster, allowsDeletions, allowsDeletions ? WriteFailure(store, cancellation) : null);
+    }
+
+    /// <summary>Checks that a machine can write to its archive, if it has one.</summary>
+    /// <param name="machine">The machine.</param>
+    /// <param name="mustBeOwn">True if the operator has named it. It must be its cluster's then, or empty.</param>
+    /// <param name="takesArchive">True to get past the reservations of other commands.</param>
+    /// <param name="cancellation">Ends the checks.</param>
+    public static async Task RequireAsync(Machine machine, bool mustBeOwn, bool takesArchive, CancellationToken cancellation)
+    {
+        if (machine.Options.Archive is not { } store)
+            return;
+        ArchiveHandover archive = ArchiveHandover.Read(store, NoLog.Instance, cancellation);
+        ulong cluster = machine.Files.Mark?.ClusterId ?? throw new IOException("cannot tell this machine's cluster: run 'tenet join' again");
+        bool isNew = mustBeOwn && archive.Seen.Find(HexId.Text(cluster)) is null && !archive.ReservationOf(cluster).IsHeld(cancellation);
+        if (isNew && archive.Seen.All is [.., var other])
+            throw new Refusal.NeedsEmptyArchive(other.Cluster).ToException();
+        if (isNew)
+            await archive.ReserveAsync(cluster, _ => takesArchive, cancellation);
+        else if (WriteFailure(store, cancellation) is { } failure)
+            throw new Refusal.ArchiveUnusable(failure).ToException();
+    }
+
+    public static string Explain(IArchiveStore store, Exception failure) => $"{failure.Message.TrimEnd('.')}. " + (store is DirectoryStore
+        ? "The member's user must own it, with the same user ID on all machines"
+        : "Give the machine a role, or this command the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION");
+
+    private static bool AllowsDeletions(IArchiveStore store, CancellationToken cancellation) =>
+        store is DirectoryStore || WrittenPaths.Try(() => store.Delete($"probe-{Guid.NewGuid():n}", cancellation));
+
+    private static string? WriteFailure(IArchiveStore store, CancellationToken cancellation)
+    {
+        string probe = $"probe-{Guid.NewGuid():n}";
         try
         {
-            store?.List("", cancellation);
             if (store is DirectoryStore)
+            {
                 ProbeDirectory(store.Place);
-            else if (store is not null)
-                ProbeBucket(store, cancellation);
+                return null;
+            }
+
+            store.Write(probe, static content => content.Write("Tenet can write here.\n"u8), cancellation);
+            WrittenPaths.Try(() => store.Delete(probe, CancellationToken.None));
+            return null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            string advice = store is DirectoryStore
-                ? "The member's user must own it, with the same user ID on all machines"
-                : "Give the machine a role, or this command the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION";
-            throw new IOException($"cannot use the archive: {failure.Message}. {advice}. Then repeat this command", failure);
-        }
-    }
-
-    private static void ProbeBucket(IArchiveStore store, CancellationToken cancellation)
-    {
-        string probe = $"probe-{Guid.NewGuid():n}";
-        store.Write(probe, static content => content.Write("Tenet can write here.\n"u8), cancellation);
-        try
-        {
-            store.Delete(probe, cancellation);
-        }
-        catch (IOException)
-        {
-            // A bucket may forbid deletions.
+            return Explain(store, failure);
         }
     }
 
@@ -67,23 +89,5 @@ internal static class ArchiveAccess
         {
             return false;
         }
-    }
-
-    /// <summary>An archive that a machine gets later must be its cluster's, or empty.</summary>
-    /// <exception cref="IOException">It is not, or this machine could not continue it.</exception>
-    public static async Task RequireOwnAsync(Machine machine, CancellationToken cancellation)
-    {
-        if (machine.Options.Archive is not { } store)
-            return;
-        Require(store, cancellation);
-        ArchiveObjects archive = new(store);
-        Timelines timelines = Timelines.Read(archive, cancellation);
-        string cluster = HexId.Text(machine.Files.Mark?.ClusterId ?? throw new IOException("cannot tell this machine's cluster: run 'tenet join' again"));
-        ArchiveReservation reservation = new(archive, timelines, cluster);
-        if (timelines.Find(cluster) is not null || reservation.IsHeld(cancellation))
-            return;
-        string? obstacle = timelines.All is [.., var other] ? $"{store.Place} has the history of another cluster, {other.Cluster}" : await reservation.TakeAsync(cancellation);
-        if (obstacle is not null)
-            throw new IOException($"{obstacle}. Each cluster needs its own --backup-url, also one from --copy or --snapshot");
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Tenet.App.CommandLine;
 using Tenet.App.Machines;
+using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting.Settings;
@@ -13,6 +14,7 @@ internal sealed class ConfigurationDraft(string path, string pki)
 {
     private readonly Dictionary<string, string> _changes = [];
     private string _text = "";
+    private Machine? _staged;
 
     public FlagValues Values { get; private set; } = new();
 
@@ -20,6 +22,12 @@ internal sealed class ConfigurationDraft(string path, string pki)
 
     /// <summary>The settings that differ from the loaded text, each with a line for the operator.</summary>
     public IReadOnlyDictionary<string, string> Changes => _changes;
+
+    /// <summary>Where the text waits until it is put in place.</summary>
+    public string NextPath => Target + ".new";
+
+    /// <summary>A link to the file stays.</summary>
+    private string Target => (File.Exists(path) ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName : null) ?? path;
 
     /// <exception cref="IOException">The text is not that of a machine in this directory.</exception>
     public void Load(string text)
@@ -45,23 +53,48 @@ internal sealed class ConfigurationDraft(string path, string pki)
         Read(text);
     }
 
-    /// <summary>Replaces the file atomically. Its mode and a link to it stay.</summary>
-    /// <param name="share">Lets the service read a file. That must hold from the moment at which the file has its name.</param>
-    public void Save(Action<string> share)
+    /// <summary>Forgets what the machine has read from its files.</summary>
+    public void Reload() => Read(_text);
+
+    /// <summary>The machine with its files and its data in a stage.</summary>
+    public Machine In(Stage stage)
     {
-        bool exists = File.Exists(path);
-        string target = (exists ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName : null) ?? path;
-        WholeFile.Write(OsFileSystem.Instance, target + ".new", Encoding.UTF8.GetBytes(_text));
-        if (exists && !OperatingSystem.IsWindows())
-            File.SetUnixFileMode(target + ".new", File.GetUnixFileMode(target));
-        share(target + ".new");
-        OsFileSystem.Instance.Rename(target + ".new", target);
-        OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(target)!);
+        if (_staged is not null)
+            return _staged;
+        FlagValues values = ConfigurationEdit.Read(path, _text);
+        values.Set(FlagTable.Find("pki-dir")!, stage.Pki);
+        string? keys = Machine.Options.Member.ArchiveKeyFile;
+        MemberOptions member = Machine.Options.Member with { DataDirectory = stage.Data, ArchiveKeyFile = keys == Machine.Files[MachineLayout.ArchiveKeys] ? null : keys };
+        return _staged = new Machine(values, Machine.Options with { Member = member }, NoLog.Instance);
+    }
+
+    /// <summary>Writes the text durably beside the file, with that one's mode.</summary>
+    /// <param name="share">Lets the service read a file. That must hold from the moment at which the file has its name.</param>
+    public void Stage(Action<string> share)
+    {
+        WholeFile.Write(OsFileSystem.Instance, NextPath, Encoding.UTF8.GetBytes(_text));
+        if (File.Exists(path) && !OperatingSystem.IsWindows())
+            File.SetUnixFileMode(NextPath, File.GetUnixFileMode(Target));
+        share(NextPath);
+    }
+
+    public void Discard()
+    {
+        WholeFile.Delete(OsFileSystem.Instance, NextPath);
+        WholeFile.Delete(OsFileSystem.Instance, NextPath + ".tmp");
+    }
+
+    /// <summary>Does nothing if no text is staged.</summary>
+    public void PutInPlace()
+    {
+        if (File.Exists(NextPath))
+            OsFileSystem.Instance.Rename(NextPath, Target);
+        OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(Target)!);
     }
 
     private void Read(string text)
     {
-        (_text, Values) = (text, ConfigurationEdit.Read(path, text));
+        (_text, Values, _staged) = (text, ConfigurationEdit.Read(path, text), null);
         if (Values.Text("pki-dir") != pki)
             throw new IOException($"{path} was not written by this command. Move it away, or give another --dir");
         Machine = new Machine(Values, Configuration.Options(Values), NoLog.Instance);

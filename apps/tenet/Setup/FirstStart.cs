@@ -49,6 +49,8 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             return ExitCode.Success;
         }
 
+        if (installation.IsInUse)
+            throw new Refusal.StillRuns().ToException();
         if (installation.Service is null)
         {
             Task<int> running = runMember(["--config-file", installation.ConfigurationPath]);

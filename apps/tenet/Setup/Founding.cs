@@ -1,9 +1,12 @@
+using System.Security.Cryptography;
+using System.Text;
 using Tenet.App.Machines;
 using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
+using Tenet.Foundation.Text;
 using Tenet.Offline.Plans;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
@@ -15,9 +18,16 @@ using Tenet.State.Members;
 
 namespace Tenet.App.Setup;
 
-/// <summary>What <c>tenet init</c> does on an empty machine. The member's own decision says whether a cluster may be founded or restored; this is its plan.</summary>
-internal sealed class Founding(Installation installation, RestoreRequest? restore, ILog log) : IPlanSource
+/// <summary>The steps that make a cluster of one machine. They write only into the stage and the archive.</summary>
+/// <param name="installation">The machine.</param>
+/// <param name="source">Says where the data comes from.</param>
+/// <param name="archive">The new cluster's archive; null if it has none.</param>
+/// <param name="log">Shows the progress.</param>
+/// <param name="cancellation">Ends the steps.</param>
+internal sealed class Founding(Installation installation, RestoreFlags source, ArchiveHandover? archive, ILog log, CancellationToken cancellation)
 {
+    private const int KeyBytes = 32;
+
     /// <summary>The mode is the default. It is written because etcd needs it in a file. etcd and older versions have no upkeep, and follow the retention.</summary>
     private static readonly Dictionary<string, string> FirstSettings = new()
     {
@@ -27,73 +37,125 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         ["client-cert-gateway-identity"] = "true",
     };
 
-    private MemberEnvironment _environment = null!;
-    private ArchiveHandover? _archive;
+    private readonly MemberEnvironment _environment =
+        new() { Files = OsFileSystem.Instance, Log = log, Random = new SeededRandom(0), Archive = installation.Machine.Options.Archive, StartCancellation = cancellation };
 
-    /// <summary>True if the operator knows that nobody writes to the archive.</summary>
-    public bool AssumesStopped { get; init; }
+    private MemberOptions _alone = null!;
+    private FoundingMark _mark = null!;
+
+    /// <summary>The cluster of an earlier run of this command, which was switched to but has never served; otherwise 0.</summary>
+    private ulong _attempt;
+
+    /// <summary>The archive that is restored.</summary>
+    private ArchiveHandover? _read;
+
+    /// <summary>The newest record of the cluster that is replaced.</summary>
+    private ClusterRecord? _earlier;
 
     /// <summary>What the operator must know of the new cluster, a line each.</summary>
     public List<string> Remarks { get; } = [];
 
-    public bool RequiresAuthentication => true;
+    private Machine Staged => installation.Staged;
 
-    public string AdviceAfterLoss => restore is not null
-        ? "A snapshot needs an empty archive. To restore from this one, give --restore=latest instead"
-        : "If it runs, use 'tenet join'. If it is lost, add --restore=latest and --backup-key-file, and for a drill also --copy. "
-            + $"For a new cluster, give an empty archive, and move {Path.GetDirectoryName(installation.ConfigurationPath)} away";
+    private bool IsCopy => source.Order == SetupOrder.Copy;
 
-    private Machine Machine => installation.Machine;
-
-    private MemberOptions Staged => installation.Member with { DataDirectory = Path.Combine(installation.Member.DataDirectory, DataFiles.Staging) };
-
-    /// <exception cref="IOException">No cluster may be founded, or the restore has failed.</exception>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>Gives the cluster its ID and its keys.</summary>
+    public void Name(byte[]? keys)
     {
-        _environment = new() { Files = OsFileSystem.Instance, Log = log, Random = new SeededRandom(0), Archive = Machine.Options.Archive, StartCancellation = cancellation };
-        if (Machine.Options.Archive is { } store)
-            _archive = new ArchiveHandover(new ArchiveObjects(store), Timelines.Read(new ArchiveObjects(store), cancellation), log);
-        Placement found = await new PlannedStart(installation.Member, _environment, this).TryAsync(new FoundingFiles(installation.Member, _environment).HasDatabase, removedId: 0);
-        if (found is Placement.Wait wait)
-            throw new IOException(wait.Reason);
-        if (restore is ArchiveRequest)
-            RemarkOnRestoredState();
+        FoundingFiles files = new(Staged.Options.Member, _environment);
+        _alone = files.Alone(files.Begin());
+        _mark = new(ClusterFounding.FromOptions(_alone)!.ClusterId, _alone.InitialClusterToken + (source.Order == SetupOrder.Init ? "" : FoundingFiles.RestoreSuffix));
+        _attempt = installation.Machine.Files.Mark is { } stored && stored.Token.StartsWith(_alone.InitialClusterToken, StringComparison.Ordinal) ? stored.ClusterId : 0;
+        keys ??= IsCopy ? null : Staged.Files.Read(MachineLayout.ArchiveKeys);
+        installation.StageKeys(keys ?? Encoding.ASCII.GetBytes(Convert.ToBase64String(SecureRandom.Bytes(KeyBytes)) + "\n"));
     }
 
-    public Task<ClusterPlan> ReadAsync(CancellationToken cancellation) =>
-        Task.FromResult(new ClusterPlan([new(installation.Member.Name, installation.Member.AdvertisePeerUrls[0])]) { Restore = restore });
-
-    /// <summary>A restore on the command line is never an old request, so no mark stands against it.</summary>
-    public Task<FoundingMark?> ReadMarkAsync(CancellationToken cancellation) => Task.FromResult(restore is null ? Machine.Files.Mark : null);
-
-    /// <summary>Comes before the data is in place. So the record and the certificates are made here, and a refusal leaves no data.</summary>
-    public async Task WriteMarkAsync(FoundingMark mark, CancellationToken cancellation)
+    /// <summary>Makes the data from the snapshot or the archive.</summary>
+    public async Task RestoreAsync(FileStream? snapshot)
     {
-        FoundingMark? attempt = Machine.Files.Mark is { } stored && stored.Token == mark.Token ? stored : null;
-        ClusterRecord? earlier = restore is null or CopyRequest ? null : await ReplacedAsync(mark, attempt, cancellation);
-        if (attempt is not null && attempt.ClusterId != mark.ClusterId)
-            _archive?.Release(attempt.ClusterId);
+        if (snapshot is not null)
+        {
+            // The service's user makes the data, and may not open root's snapshot.
+            string given = Path.Combine(_alone.DataDirectory, $"{DataFiles.RestoreSource}.given");
+            await using (FileStream copy = File.Create(given))
+                await snapshot.CopyToAsync(copy, cancellation);
+            await new SnapshotRequest(given, RestoreFlags.SnapshotBump, Replaces: 0).BuildAsync(_alone, _environment);
+            _earlier = IsCopy ? null : await ReplacedAsync(null);
+            return;
+        }
+
+        _read = source.Archive is { } other ? ArchiveHandover.Read(other.Store, log, cancellation) : archive;
+        ArchiveRequest request = new(source.Moment, Replaces: 0) { Source = IsCopy || source.Archive is null ? source.Archive : new(source.Archive.Store, Staged.Files.Keys) };
         try
         {
-            await (_archive?.ReserveAsync(mark.ClusterId, cancellation) ?? Task.CompletedTask);
-            if (restore is { IsFromArchive: true } && !AssumesStopped)
-                await _archive!.RequireNoWriterAsync(Predecessor.LongestInterval(earlier) ?? installation.Member.ArchiveInterval, cancellation);
-            Store(mark, earlier);
+            await request.BuildAsync(_alone, _environment);
         }
-        catch
+        catch (NoSuchStateException missing)
         {
-            _archive?.Release(mark.ClusterId);
-            throw;
+            throw new Refusal.NoSuchState(missing.Message).ToException();
         }
+
+        if (IsCopy)
+            return;
+        TimelineOrigin origin = ArchiveRequest.OriginIn(_alone, _environment);
+        Remarks.Add($"Restored {origin.Fork}, without any later write. The cluster goes on at revision {origin.Fork.Revision + (long)origin.RevisionBump}.");
+        _earlier = await ReplacedAsync(request);
     }
 
-    private void RemarkOnRestoredState()
+    /// <summary>Makes the settings, the record, the certificates and the mark.</summary>
+    public void Certify()
     {
-        string path = Path.Combine(installation.Member.MemberDirectory, TimelineOrigin.FileName);
-        if (WholeFile.ReadOrEmpty(_environment.Files, path) is not { Length: > 0 } text)
-            return;
-        TimelineOrigin origin = TimelineOrigin.Parse(text, path);
-        Remarks.Insert(0, $"Restored {origin.Fork}, without any later write. The cluster goes on at revision {origin.Fork.Revision + (long)origin.RevisionBump}.");
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        ClusterRecord? original = IsCopy ? RecordIn(_alone.BackendPath) : null;
+        Inherit(_earlier ?? original);
+        if (_earlier?.Machines.Any(machine => machine.HasKey(Staged.Identity().Key)) == false)
+            DropKeys();
+        RecordedCa ca = _earlier?.Ca ?? ClusterCa.Create(Staged.Files.Keys, null, now);
+        RecordedSuccession succession = new()
+        {
+            ClusterId = _mark.ClusterId,
+            TimeMillis = now.ToUnixTimeMilliseconds(),
+            ReplacedClusterId = Staged.Files.Mark is { } former && former.ClusterId != _mark.ClusterId ? former.ClusterId : 0,
+            ContinuesArchive = source.Order == SetupOrder.Restore,
+        };
+        ClusterRecord record = _earlier is null
+            ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Machines = { Staged.Entry(ca) }, Quotas = { original?.Quotas ?? [] } }
+            : Successions.After(_earlier, Staged.Entry(ca), succession);
+        record.Ca = ca;
+        record.Tokens.Add(JoinToken.Create(Staged.Files.Keys, now + JoinToken.DefaultLifetime));
+        try
+        {
+            Staged.Certificates.Renew(record, now);
+        }
+        catch (CryptographicException failure) when (_earlier is not null)
+        {
+            throw new Refusal.CaCannotSign(failure.Message).ToException();
+        }
+
+        if (IsCopy)
+            CopiedData.Detach(record, _alone, _environment);
+        Staged.Files.Store(record);
+        Staged.Files.Store(_mark);
+    }
+
+    /// <summary>The last step that can refuse, because a bucket may not allow a reservation to be taken back.</summary>
+    /// <param name="takesArchive">True to get past the reservations of other commands.</param>
+    public async Task ClaimArchiveAsync(bool takesArchive)
+    {
+        bool IsPassed(string cluster) => cluster != HexId.Text(_mark.ClusterId) && (takesArchive || cluster == HexId.Text(_attempt));
+        await (archive?.ReserveAsync(_mark.ClusterId, IsPassed, cancellation) ?? Task.CompletedTask);
+        if (_read is not null && !IsCopy && !source.AssumesStopped)
+            await _read.RequireNoWriterAsync(Predecessor.LongestInterval(_earlier) ?? _alone.ArchiveInterval, onlyReads: _read != archive, cancellation);
+        else if (source.Order == SetupOrder.Restore)
+            archive!.PutBack();
+        archive?.Release(IsPassed);
+    }
+
+    /// <summary>Takes back the reservation of this run, or of one that was killed before its switch.</summary>
+    public void ReleaseArchive()
+    {
+        if (_attempt != _mark.ClusterId)
+            archive?.Release(cluster => cluster == HexId.Text(_mark.ClusterId));
     }
 
     private static ClusterRecord? RecordIn(string path)
@@ -102,40 +164,13 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         return new ClusterRecordStore(database).Current;
     }
 
-    private void Store(FoundingMark mark, ClusterRecord? earlier)
-    {
-        DateTimeOffset now = DateTimeOffset.UtcNow;
-        ClusterRecord? original = restore is CopyRequest ? RecordIn(Staged.BackendPath) : null;
-        Inherit(earlier ?? original);
-        if (earlier?.Machines.Any(machine => machine.HasKey(Machine.Identity().Key)) == false)
-            DropKeys();
-        RecordedCa ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now);
-        RecordedSuccession succession = new()
-        {
-            ClusterId = mark.ClusterId,
-            TimeMillis = now.ToUnixTimeMilliseconds(),
-            ReplacedClusterId = Machine.Files.Mark is { } former && former.ClusterId != mark.ClusterId ? former.ClusterId : 0,
-            ContinuesArchive = restore is { IsFromArchive: true },
-        };
-        ClusterRecord record = earlier is null
-            ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Machines = { Machine.Entry(ca) }, Quotas = { original?.Quotas ?? [] } }
-            : Successions.After(earlier, Machine.Entry(ca), succession);
-        record.Ca = ca;
-        record.Tokens.Add(JoinToken.Create(Machine.Files.Keys, now + JoinToken.DefaultLifetime));
-        Machine.Certificates.Renew(record, now);
-        if (restore is CopyRequest)
-            CopyRequest.Store(record, Staged.BackendPath, _environment);
-        Machine.Files.Store(record);
-        Machine.Files.Store(mark);
-    }
-
     /// <summary>The keys of a machine that the record does not have may be revoked, and must not count again as the founder's.</summary>
     private void DropKeys()
     {
         foreach (string name in (string[])[MachineLayout.RootKey, MachineLayout.RootCertificate, MachineLayout.PeerCertificate, MachineLayout.ServerCertificate, MachineLayout.MemberKey])
         {
-            File.Delete(Machine.Files[PkiDirectory.Staged(name)]);
-            File.Delete(Machine.Files[name]);
+            File.Delete(Staged.Files[PkiDirectory.Staged(name)]);
+            File.Delete(Staged.Files[name]);
         }
     }
 
@@ -143,29 +178,31 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
     private void Inherit(ClusterRecord? record)
     {
         IDictionary<string, string> settings = record?.Machines.FirstOrDefault(static machine => machine.AwaitedUntil == 0)?.Settings ?? (IDictionary<string, string>)FirstSettings;
-        bool IsTaken(string name) => restore is CopyRequest ? SharedSettings.FitsCopy(name) : name != "backup-url";
+        bool IsTaken(string name) => IsCopy ? SharedSettings.FitsCopy(name) : name != "backup-url";
         installation.Draft(settings.Where(setting => IsTaken(setting.Key)));
         string left = string.Join(", ", SharedSettings.Known(settings).Select(static setting => setting.Key).Where(name => !IsTaken(name)).Order(StringComparer.Ordinal));
-        if (restore is CopyRequest)
+        if (IsCopy)
             Remarks.Add("This is a copy with its own CA and key. Its users need new files: 'tenetctl user issue'.");
-        if (left.Length > 0 && (restore is CopyRequest || _archive is null))
+        if (left.Length > 0 && (IsCopy || archive is null))
             Remarks.Add($"These settings of the original were left out: {left}.");
+        if (source.Order == SetupOrder.RestoreFrom)
+            Remarks.Add($"This cluster does not continue the archive that was read. {(archive is null ? "It has no continuous backup." : "Its backup begins anew.")}");
     }
 
     /// <summary>The newest record counts, so that a restore brings back no retired CA and no revoked certificate.</summary>
-    private async Task<ClusterRecord?> ReplacedAsync(FoundingMark mark, FoundingMark? attempt, CancellationToken cancellation)
+    private async Task<ClusterRecord?> ReplacedAsync(ArchiveRequest? request)
     {
-        ClusterRecord? restored = RecordIn(Staged.BackendPath);
-        ClusterRecord? archived = restore is ArchiveRequest request ? LatestIn(request, restored) : null;
-        ClusterRecord? own = Predecessor.Without(Machine.Files.Record, [mark.ClusterId, attempt?.ClusterId]);
+        ClusterRecord? restored = RecordIn(_alone.BackendPath);
+        ClusterRecord? archived = request is null ? null : LatestIn(request, restored);
+        ClusterRecord? own = Predecessor.Without(Staged.Files.Record, [_mark.ClusterId, _attempt]);
 
         // What an earlier drill has left here may have a higher revision, and still know less.
-        bool isStranger = archived?.Ca is not null && attempt is null && !_archive!.Has(Machine.Files.Mark?.ClusterId ?? 0);
+        bool isStranger = archived?.Ca is not null && _attempt == 0 && _read!.Seen.Find(HexId.Text(Staged.Files.Mark?.ClusterId ?? 0)) is null;
         ClusterRecord? newest = ClusterRecordStore.Newer(ClusterRecordStore.Newer(restored, archived), isStranger ? null : own);
-        await Predecessor.RequireStoppedAsync(Machine, newest, cancellation);
-        if (archived is null && newest?.Ca is not null && (own is null || attempt is not null || own.Revision < newest.Revision))
+        await Predecessor.RequireStoppedAsync(Staged, newest, cancellation);
+        if (archived is null && newest?.Ca is not null && (own is null || _attempt != 0 || own.Revision < newest.Revision))
             Remarks.Add("The CA and the certificates are those of the backup's moment. Repeat each later 'tenetctl user revoke', 'ca rotate' and 'ca retire'.");
-        if (archived is not null && _archive!.IsAmbiguous)
+        if (archived is not null && _read!.Seen.Newest() is null)
             Remarks.Add("The archive has several clusters. The CA and the revocations are the last ones of the restored cluster: repeat those that were made in another.");
         return newest;
     }
@@ -175,7 +212,7 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
     {
         try
         {
-            return request.IsLatest ? restored : RecordIn(request.BuildLatest(Staged, _environment));
+            return request.IsLatest ? restored : RecordIn(request.BuildLatest(_alone, _environment));
         }
         catch (IOException failure)
         {

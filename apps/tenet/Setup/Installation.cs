@@ -9,31 +9,39 @@ using Tenet.Server;
 namespace Tenet.App.Setup;
 
 /// <summary>
-/// The directories and the configuration of one machine, while a command sets it up or changes it. The configuration is a draft until all checks have
-/// passed, and is replaced atomically. So a command that was refused or interrupted can be repeated.
+/// The directories and the configuration of one machine, while a command sets it up or changes it. The configuration is a draft and all else is staged
+/// until the last check has passed. Disposing before that takes back whatever the command has made.
 /// </summary>
 internal sealed class Installation : IDisposable
 {
     public const string BeforeCopy = ".before-copy";
 
     private readonly SetupFlags _flags;
-    private readonly FileStream _lock;
+    private readonly FileStream? _lock;
     private readonly ConfigurationDraft _draft;
     private readonly List<string> _serviceChanges = [];
+    private readonly Stack<Action> _undo = [];
     private Dictionary<string, string> _defaults = [];
     private MemberPlace? _former;
 
+    /// <summary>Takes the lock, and finishes a switch that was interrupted.</summary>
     /// <exception cref="IOException">Another command runs, or the directory cannot be written.</exception>
     public Installation(SetupFlags flags)
     {
         _flags = flags;
-        _lock = Lock(flags.Directory);
         _draft = new ConfigurationDraft(ConfigurationPath, PkiPath);
         Service = SystemdService.For(flags.Directory);
-        IsConfigured = File.Exists(ConfigurationPath);
         if (Service is not null)
             ServiceCredentials.Load();
+        IsInUse = Service is null && (MachineLock.IsHeld(PkiPath) || (File.Exists(ConfigurationPath) && Stored(ConfigurationPath).IsDatabaseOpen()));
+        _lock = IsInUse ? null : Lock(flags.Directory);
+        if (!IsInUse && Directory.Exists(Path.Combine(PkiPath, MachineLayout.Switch)))
+            CompleteSwitchAsync(Stored(File.Exists(_draft.NextPath) ? _draft.NextPath : ConfigurationPath).Member).GetAwaiter().GetResult();
+        IsConfigured = File.Exists(ConfigurationPath);
     }
+
+    /// <summary>True if a member runs on these files without the service, perhaps in another container. Not even the lock is written then.</summary>
+    public bool IsInUse { get; }
 
     /// <summary>Null if the member runs in this process.</summary>
     public SystemdService? Service { get; }
@@ -45,51 +53,62 @@ internal sealed class Installation : IDisposable
 
     public Machine Machine => _draft.Machine;
 
+    /// <summary>The same with the directories of the stage.</summary>
+    public Machine Staged => _draft.In(Stage);
+
     public MemberOptions Member => Machine.Options.Member;
 
     public MemberPlace Place => new(Machine);
 
-    public bool HasLog => Place.HasLog;
-
-    /// <summary>True from the decision to found or restore a cluster until its first client could be served.</summary>
-    public bool IsFounding => Machine.Options.Plan!.RequiresAuthentication;
-
-    /// <summary>True if the flags give a machine that is set up another peer URL.</summary>
-    public bool Moves => _draft.Changes.ContainsKey("initial-advertise-peer-urls");
+    public bool IsFounding => Place.IsFounding;
 
     /// <summary>What this command changes on a machine that was set up, a line each.</summary>
     public IEnumerable<string> Changes => _draft.Changes.Values.Concat(_serviceChanges);
 
     private string PkiPath => Path.Combine(_flags.Directory, MachineLayout.Pki);
 
-    private WrittenPaths Paths => new(_draft.Values, Machine.Options, Service?.Account);
+    private WrittenPaths Paths => new(_draft.Values, Machine.Options, Service?.Account, _undo);
+
+    private Stage Stage => new(OsFileSystem.Instance, PkiPath, Member);
+
+    private bool HasOtherPaths => Service is not null && !SystemdService.IsConfigured(ConfigurationPath, Paths);
 
     private bool HasNewCredentials => Service is not null && Machine.Options.Archive is not (null or DirectoryStore) && ServiceCredentials.AreNew;
 
     /// <summary>Drafts the configuration: the stored one with the command's flags, or a new one.</summary>
     /// <param name="findHost">Finds this machine's address.</param>
-    /// <param name="getsData">True if the command fills a machine that has no data.</param>
-    public void Open(Func<string?> findHost, bool getsData = false)
+    /// <param name="isAnew">True for a copy. The stored configuration may point at another cluster's archive.</param>
+    public void Open(Func<string?> findHost, bool isAnew = false)
     {
         if (IsConfigured)
         {
-            Edit(getsData);
+            _draft.Load(ConfigurationText.Read(ConfigurationPath));
+            _former = Place;
+        }
+
+        IsConfigured &= !isAnew;
+        if (!IsConfigured)
+        {
+            _defaults = _flags.Defaults(findHost);
+            Draft([]);
             return;
         }
 
-        _defaults = _flags.Defaults(findHost);
-        Draft([]);
-
-        // Only a restore has data before the configuration. Its token shows that.
-        if ((HasLog || Place.HasDatabase) && !IsFounding)
-            throw new IOException($"{Member.DataDirectory} has the data of a member already. Move it away, or give another --data-dir");
+        _draft.Change(_flags.Changes(_draft.Values));
+        if (_draft.Changes.ContainsKey("initial-advertise-peer-urls") || _draft.Changes.ContainsKey("advertise-client-urls"))
+            RequireTls();
     }
 
-    /// <summary>Drafts a configuration as on a new machine. The stored one may point at another cluster's archive, and is set aside before there is data.</summary>
-    public void OpenAnew(Func<string?> findHost)
+    /// <summary>Writes nothing.</summary>
+    public async Task<SetupFacts> FactsAsync(SetupOrder order, byte[]? keys, CancellationToken cancellation)
     {
-        IsConfigured = false;
-        Open(findHost);
+        // The service can be stopped, unless its data would be found in another place afterwards.
+        bool canStop = Service is not null && !SystemdService.HasEnded && (_former is null || !Place.HasLog || Place.HasDirectoriesOf(_former));
+        return Place.Facts(order, _flags.Directory, _former, keys) with
+        {
+            Runs = IsInUse || (!canStop && _former is not null && await _former.RunsAsync(cancellation)),
+            Changes = _draft.Changes.Count > 0 || HasOtherPaths || HasNewCredentials || _flags.NamesPeers,
+        };
     }
 
     /// <summary>Drafts the configuration with the cluster's settings. The command line ranks above them. An existing file takes none.</summary>
@@ -114,46 +133,97 @@ internal sealed class Installation : IDisposable
         _draft.Change(new() { ["backup-url"] = url });
     }
 
-    /// <summary>Makes the directories, lets a step fill them as the member's user, and then writes the configuration.</summary>
-    public async Task WriteAsync(Func<Task> step, CancellationToken cancellation)
+    public void CreateArchive() => Paths.CreateArchive();
+
+    /// <summary>Runs a step as the member's user if the command ends before its switch. The last one comes first.</summary>
+    public void OnRefusal(Action step) => _undo.Push(() => AsMemberAsync(step).GetAwaiter().GetResult());
+
+    /// <summary>Stops the service, which has no data to serve, and opens the stage.</summary>
+    public async Task BeginAsync(SetupStep step, CancellationToken cancellation)
     {
         if (_former is not null && Service is not null)
-            SystemdService.Stop();
-        if (_former is not null && await _former.RunsAsync(cancellation))
-            throw StillRuns();
-        Place.RequireFreePorts(null);
-        await PrepareAsync();
-        Paths.CreateArchive();
-        if (_former is not null && !IsConfigured)
         {
-            OsFileSystem.Instance.Rename(ConfigurationPath, ConfigurationPath + BeforeCopy);
-            OsFileSystem.Instance.SyncDirectory(_flags.Directory);
+            if (!SystemdService.HasEnded)
+                _undo.Push(SystemdService.Start);
+            SystemdService.Stop();
         }
 
-        await AsMemberAsync(step);
-        await AsMemberAsync(() => StoredVerdict.Write(Machine.Files, Verdict.Member));
-
-        // The step may have brought the cluster's settings.
+        await RequireIdleAsync(cancellation);
+        Place.RequireFreePorts(null);
         await PrepareAsync();
-        if (_flags.Given().ContainsKey("backup-url"))
-            await AsMemberAsync(() => ArchiveAccess.RequireOwnAsync(Machine, cancellation));
-        Save();
+        OnRefusal(Stage.Discard);
+        await AsMemberAsync(() => Stage.Begin(step));
     }
 
-    /// <summary>Applies the flags to a machine that keeps its data.</summary>
+    /// <summary>Keys that are replaced stay beside the new ones, because they may be the last ones of an archive.</summary>
+    public void StageKeys(byte[] keys)
+    {
+        if (Staged.Files.Read(MachineLayout.ArchiveKeys) is { } earlier && !earlier.SequenceEqual(keys))
+            Staged.Files.Write($"{MachineLayout.ArchiveKeys}.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}", earlier);
+        Staged.Files.Write(MachineLayout.ArchiveKeys, keys);
+    }
+
+    /// <summary>Comes after the cluster's settings were drafted.</summary>
+    public async Task StageSettingsAsync()
+    {
+        await AsMemberAsync(() => StoredVerdict.Write(Staged.Files, Verdict.Member));
+        await PrepareAsync();
+        StageConfiguration();
+    }
+
+    public Task RequireArchiveAsync(Machine machine, bool mustBeOwn, CancellationToken cancellation)
+    {
+        CreateArchive();
+        return AsMemberAsync(() => ArchiveAccess.RequireAsync(machine, mustBeOwn, _flags.TakesArchive, cancellation));
+    }
+
+    /// <summary>Makes the stage the machine.</summary>
+    public async Task SwitchAsync(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        await RequireIdleAsync(cancellation);
+        if (_former is not null && !IsConfigured && !(_former.IsFounding && File.Exists(ConfigurationPath + BeforeCopy)))
+            WholeFile.Write(OsFileSystem.Instance, ConfigurationPath + BeforeCopy, File.ReadAllBytes(ConfigurationPath));
+        SaveServiceFiles();
+
+        // After a failure from here on, the next command finishes the switch or cleans up.
+        _undo.Clear();
+        await AsMemberAsync(Stage.Decide);
+        await CompleteSwitchAsync(Member);
+        _draft.Reload();
+    }
+
+    /// <summary>Applies the flags to a machine that keeps its data. Without a change nothing is checked, so a member starts while its archive is away.</summary>
     /// <param name="members">Where other machines are now, besides <c>--peer</c>.</param>
     /// <param name="cancellation">Ends the checks.</param>
     public async Task UpdateAsync(IEnumerable<Uri> members, CancellationToken cancellation)
     {
-        EtcdUrl own = EtcdUrl.Parse(Machine.PeerUrl);
-        string[] peers = [.. _flags.PeerUrls(own.Port).Union(members.Select(static url => $"https://{url.Host}:{url.Port}")).Except([Machine.PeerUrl])];
-        await ApplyAsync(cancellation);
+        string[] peers = [.. _flags.PeerUrls(EtcdUrl.Parse(Machine.PeerUrl).Port).Union(members.Select(static url => $"https://{url.Host}:{url.Port}")).Except([Machine.PeerUrl])];
+        if (IsInUse)
+            return;
+        StageConfiguration();
+        if (_draft.Changes.Count > 0 || HasOtherPaths || HasNewCredentials)
+        {
+            Place.RequireFreePorts(await _former!.RunsAsync(cancellation) ? _former : null);
+            await PrepareAsync();
+            if (_draft.Changes.ContainsKey("backup-url") || HasNewCredentials || (HasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite)))
+                await RequireArchiveAsync(Machine, mustBeOwn: true, cancellation);
+            SaveServiceFiles();
+            _draft.PutInPlace();
+        }
+
+        _undo.Clear();
+        await AsMemberAsync(Stage.Discard);
         if (peers.Length > 0)
             await AsMemberAsync(() => Machine.Files.Write(MachineLayout.Peers, string.Join('\n', peers) + "\n"));
+    }
 
-        // A clone that only repeats the command of its original stays out.
-        if (Moves || (_flags.NamesHost && OwnAddress.IsOwn(own.Host)))
-            await AsMemberAsync(() => WholeFile.Delete(OsFileSystem.Instance, Machine.Files[MachineLayout.Clone]));
+    /// <summary>Says where the keys and the settings of the machine's earlier clusters are.</summary>
+    public string WhatIsKept()
+    {
+        string[] keys = [.. Directory.GetFiles(PkiPath, $"{MachineLayout.ArchiveKeys}.*").Where(static path => char.IsAsciiDigit(path[^1])).Order(StringComparer.Ordinal)];
+        return (keys.Length > 0 ? $"This machine's former backup keys are kept in {string.Join(", ", keys)}.\n" : "")
+            + (File.Exists(ConfigurationPath + BeforeCopy) ? $"This machine's former settings are in {ConfigurationPath}{BeforeCopy}.\n" : "");
     }
 
     /// <summary>Stops the service, and lets a step change its files as the member's user.</summary>
@@ -167,10 +237,11 @@ internal sealed class Installation : IDisposable
     /// <summary>Makes the service use the configuration, and ends the setup.</summary>
     public void Finish()
     {
+        _undo.Clear();
         if (Service is not null)
         {
             Share(ConfigurationPath);
-            if (IsConfigured && !SystemdService.IsConfigured(ConfigurationPath, Paths))
+            if (IsConfigured && HasOtherPaths)
                 _serviceChanges.Add("the directories that tenet.service may write");
             SystemdService.Configure(ConfigurationPath, Paths);
         }
@@ -178,14 +249,25 @@ internal sealed class Installation : IDisposable
         Dispose();
     }
 
-    public void Dispose() => _lock.Dispose();
+    public void Dispose()
+    {
+        while (_undo.TryPop(out Action? step))
+            WrittenPaths.Try(step);
+        _lock?.Dispose();
+    }
 
-    private static FileStream Lock(string directory)
+    public Task AsMemberAsync(Func<Task> step) => Service?.Account.RunAsync(step) ?? step();
+
+    public Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
+
+    private FileStream Lock(string directory)
     {
         try
         {
-            WrittenPaths.CreateReadable(directory);
-            return new FileStream(Path.Combine(directory, ".lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+            WrittenPaths.CreateReadable(directory, _undo);
+            FileStream held = new(Path.Combine(directory, ".lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+            _undo.Push(held.Dispose);
+            return held;
         }
         catch (UnauthorizedAccessException denied)
         {
@@ -193,30 +275,37 @@ internal sealed class Installation : IDisposable
         }
     }
 
-    private static IOException StillRuns() => new("nothing was changed, because the member still runs. Stop it, and repeat this command");
-
-    public Task AsMemberAsync(Func<Task> step) => Service?.Account.RunAsync(step) ?? step();
-
-    private Task AsMemberAsync(Action step) => AsMemberAsync(() => Task.Run(step));
-
-    /// <summary>Without a change nothing is checked, so a member starts while its archive is away.</summary>
-    private async Task ApplyAsync(CancellationToken cancellation)
+    private MemberPlace Stored(string path)
     {
-        bool hasOtherPaths = Service is not null && !SystemdService.IsConfigured(ConfigurationPath, Paths);
-        if (_draft.Changes.Count == 0 && !hasOtherPaths && !HasNewCredentials)
-            return;
-        bool runs = await _former!.RunsAsync(cancellation);
-        if (runs && (Service is null || SystemdService.HasEnded || !Place.HasDirectoriesOf(_former)))
-            throw StillRuns();
-        Place.RequireFreePorts(runs ? _former : null);
-        await PrepareAsync();
-        if (_draft.Changes.ContainsKey("backup-url") || HasNewCredentials || (hasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite)))
-        {
-            Paths.CreateArchive();
-            await AsMemberAsync(() => ArchiveAccess.RequireOwnAsync(Machine, cancellation));
-        }
+        _draft.Load(ConfigurationText.Read(path));
+        return Place;
+    }
 
-        Save();
+    /// <summary>A member may have started since the decision, and got data from its peers.</summary>
+    private async Task RequireIdleAsync(CancellationToken cancellation)
+    {
+        if (MachineLock.IsHeld(PkiPath) || (_former is not null && await _former.RunsAsync(cancellation)))
+            throw new Refusal.StillRuns().ToException();
+        if (Place.HasServed)
+            throw new Refusal.HasData(Member.MemberDirectory).ToException();
+    }
+
+    private async Task CompleteSwitchAsync(MemberOptions member)
+    {
+        Stage stage = new(OsFileSystem.Instance, PkiPath, member);
+        await AsMemberAsync(stage.Apply);
+        _draft.PutInPlace();
+        await AsMemberAsync(stage.End);
+    }
+
+    /// <summary>What a killed command has left must not be taken for this one's.</summary>
+    private void StageConfiguration()
+    {
+        _undo.Push(_draft.Discard);
+        if (!IsConfigured || _draft.Changes.Count > 0)
+            _draft.Stage(Share);
+        else
+            _draft.Discard();
     }
 
     private Task PrepareAsync()
@@ -227,47 +316,13 @@ internal sealed class Installation : IDisposable
         return AsMemberAsync(Paths.RequireWritable);
     }
 
-    private void Edit(bool getsData)
-    {
-        _draft.Load(ConfigurationText.Read(ConfigurationPath));
-        _former = Place;
-        _draft.Change(_flags.Changes(_draft.Values));
-        if (_draft.Changes.Count == 0)
-            return;
-        if (Moves)
-            RequireOwnAddress();
-        if (Moves || _draft.Changes.ContainsKey("advertise-client-urls"))
-            RequireTls();
-        Place.RequireMovedFrom(_former, getsData);
-        if (HasLog && _draft.Changes.ContainsKey("name"))
-            RequireFreeName();
-    }
-
-    /// <summary>Machines may swap addresses, and NAT may hide one. Both together are a typing error.</summary>
-    private void RequireOwnAddress()
-    {
-        if (Machine.Files.Record?.Machines.FirstOrDefault(other => other.PeerUrl == Machine.PeerUrl && other.Name != _former!.Member.Name) is not { } holder)
-            return;
-        if (!OwnAddress.IsOwn(EtcdUrl.Parse(Machine.PeerUrl).Host))
-            throw new IOException($"nothing was changed, because {Machine.PeerUrl} is the address of {holder.Name}, and not of this machine. Check --host");
-    }
-
-    /// <summary>The cluster knows a machine by its name or by its peer URL, so one of them must stay.</summary>
-    private void RequireFreeName()
-    {
-        if (Moves)
-            throw new IOException("a member changes its --name and its address in two steps. If this machine is a clone, run 'tenet reset' first");
-        if (Machine.Files.Record?.Machines.Any(other => other.Name == Member.Name && !Member.AdvertisePeerUrls.Contains(other.PeerUrl)) == true)
-            throw new IOException($"the cluster has another machine with the name {Member.Name}: give another --name");
-    }
-
     private void RequireTls()
     {
         if (Member.AdvertisePeerUrls.Concat(Member.AdvertiseClientUrls).FirstOrDefault(static url => url.StartsWith("http://", StringComparison.Ordinal)) is { } plain)
             throw new CommandException(ExitCode.BadArguments, $"{plain} has no TLS: use https");
     }
 
-    private void Save()
+    private void SaveServiceFiles()
     {
         if (Service is not null && IsConfigured)
             SystemdService.NoteChange();
@@ -276,9 +331,6 @@ internal sealed class Installation : IDisposable
             WholeFile.Write(OsFileSystem.Instance, ServiceCredentials.FilePath, Encoding.UTF8.GetBytes(ServiceCredentials.Text));
             _serviceChanges.Add($"the variables in {ServiceCredentials.FilePath}");
         }
-
-        if (!IsConfigured || _draft.Changes.Count > 0)
-            _draft.Save(Share);
     }
 
     private void Share(string path)

@@ -45,15 +45,30 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     private async Task<int> RunAsync(Invocation invocation)
     {
         JoinToken token = ReadToken(invocation);
+        using Interruption interruption = new(invocation.Cancellation);
         using Installation installation = new(_setup);
-        installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null), getsData: true);
-        if (!installation.HasLog)
-            await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation), invocation.Cancellation);
-        else if (!installation.IsConfigured || !await BelongsAsync(installation.Machine.Files, token, invocation.Cancellation))
-            throw new IOException($"this machine has data, and the token's cluster does not confirm it as a member. If that cluster is down, try again later. Otherwise stop this member, and move {installation.Member.MemberDirectory} away");
-        else
-            await installation.UpdateAsync(token.Addresses, invocation.Cancellation);
-        return await new FirstStart(installation, _setup, invocation, runMember).RunAsync("");
+        installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null));
+        SetupFacts facts = await installation.FactsAsync(SetupOrder.Join, null, interruption.Token);
+        if (SetupDecision.Of(facts) is SetupStep.AskCluster)
+            facts = facts with { IsConfirmed = await BelongsAsync(installation.Machine.Files, token, interruption.Token) };
+        switch (SetupDecision.Of(facts))
+        {
+            case Refusal refusal:
+                throw refusal.ToException();
+            case SetupStep.Join join:
+                await installation.BeginAsync(join, interruption.Token);
+                await installation.AsMemberAsync(() => JoinAsync(installation, token, interruption.Token));
+                await installation.StageSettingsAsync();
+                await installation.RequireArchiveAsync(installation.Staged, mustBeOwn: _setup.Given().ContainsKey("backup-url"), interruption.Token);
+                await installation.SwitchAsync(interruption.Token);
+                break;
+            default:
+                await installation.UpdateAsync(token.Addresses, interruption.Token);
+                break;
+        }
+
+        interruption.Dispose();
+        return await new FirstStart(installation, _setup, invocation, runMember).RunAsync(installation.WhatIsKept());
     }
 
     /// <summary>
@@ -90,32 +105,28 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
 
     private async Task JoinAsync(Installation installation, JoinToken token, CancellationToken cancellation)
     {
-        JoinRequest request = new() { TokenId = token.Id, TokenSecret = token.Secret, Machine = installation.Machine.Identity() };
+        JoinRequest request = new() { TokenId = token.Id, TokenSecret = token.Secret, Machine = installation.Staged.Identity() };
 
         // A key that has had a certificate may have leaked. It stays until the cluster has admitted the next one.
-        bool changesKeys = installation.Machine.Files.Read(MachineLayout.PeerCertificate) is not null || installation.Machine.Files.Record is not null;
+        bool changesKeys = installation.Staged.Files.Read(MachineLayout.PeerCertificate) is not null || installation.Staged.Files.Record is not null;
         if (changesKeys)
-            (request.FormerKey, request.Machine.Key) = (request.Machine.Key, installation.Machine.Certificates.StageKey(record: null));
+            (request.FormerKey, request.Machine.Key) = (request.Machine.Key, installation.Staged.Certificates.StageKey(record: null));
         if (!installation.IsConfigured && !_setup.Given().ContainsKey("name"))
             request.OtherName = $"{request.Machine.Name}-{request.Machine.Key[..NameDigits]}";
         JoinResponse admitted = await AskAnyAsync(token, request, cancellation);
-        PkiDirectory files = installation.Machine.Files;
-        if (files.Record is { } own && !own.Ca.EarlierPins.Append(own.Ca.Pin).Intersect([token.Pin, .. admitted.Record.Ca.EarlierPins]).Any())
-            throw new IOException($"this machine was set up for another cluster, whose key is never overwritten. Move {_setup.Directory} away");
+        if (installation.Staged.Files.Record is { } own && !own.Ca.EarlierPins.Append(own.Ca.Pin).Intersect([token.Pin, .. admitted.Record.Ca.EarlierPins]).Any())
+            throw new Refusal.OtherCluster(_setup.Directory).ToException();
         installation.Draft(admitted.Settings, admitted.Record.Machines.First(machine => machine.PeerUrl == request.Machine.PeerUrl).Name);
         installation.FollowArchive(admitted.Settings);
-        ArchiveAccess.Require(installation.Machine.Options.Archive, cancellation);
+        installation.StageKeys(admitted.ArchiveKeys.ToByteArray());
 
-        files = installation.Machine.Files;
-        if (files.Read(MachineLayout.ArchiveKeys) is { } earlier && !admitted.ArchiveKeys.Span.SequenceEqual(earlier))
-            files.Write($"{MachineLayout.ArchiveKeys}.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}", earlier);
-        files.Write(MachineLayout.ArchiveKeys, admitted.ArchiveKeys.ToByteArray());
+        PkiDirectory files = installation.Staged.Files;
         files.Store(new FoundingMark(admitted.ClusterId, ""));
         files.Store(admitted.Record);
         files.Write(MachineLayout.TokenId, token.Id);
         if (changesKeys)
-            installation.Machine.Certificates.ChangeKeys(admitted.Record, DateTimeOffset.UtcNow);
-        installation.Machine.Certificates.Renew(admitted.Record, DateTimeOffset.UtcNow);
+            installation.Staged.Certificates.ChangeKeys(admitted.Record, DateTimeOffset.UtcNow);
+        installation.Staged.Certificates.Renew(admitted.Record, DateTimeOffset.UtcNow);
     }
 
     private async Task<JoinResponse> AskAnyAsync(JoinToken token, JoinRequest request, CancellationToken cancellation)

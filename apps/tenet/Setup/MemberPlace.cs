@@ -1,6 +1,9 @@
+using System.Text;
 using Tenet.App.Machines;
+using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Net;
+using Tenet.Foundation.Text;
 using Tenet.Hosting;
 using Tenet.Server;
 using Tenet.Transport.Listening;
@@ -19,8 +22,39 @@ internal sealed class MemberPlace(Machine machine)
 
     public bool HasDatabase => File.Exists(Member.BackendPath);
 
+    /// <summary>True from the decision to found or restore a cluster until its first client could be served.</summary>
+    public bool IsFounding => Token is not null;
+
+    public bool HasServed => HasLog && !IsFounding;
+
+    private string? Token => WholeFile.Read(OsFileSystem.Instance, Path.Combine(Member.DataDirectory, DataFiles.FoundingToken)) is { } token ? Encoding.ASCII.GetString(token) : null;
+
+    private StoredData Data => HasLog ? StoredData.Log : HasDatabase ? StoredData.DatabaseOnly : StoredData.None;
+
     private IEnumerable<EtcdUrl> Listeners =>
         [.. machine.Options.ListenClientUrls, .. machine.Options.ListenClientHttpUrls, .. machine.Options.ListenPeerUrls, .. machine.Options.ListenMetricsUrls];
+
+    /// <summary>What the files say, and how this place differs from the one in the stored configuration.</summary>
+    public SetupFacts Facts(SetupOrder order, string directory, MemberPlace? former, byte[]? keys)
+    {
+        // A copy drafts new settings. Then only data in the former place stands against it.
+        MemberPlace held = order == SetupOrder.Copy && former is { HasServed: true } ? former : this;
+        MemberPlace? edited = order == SetupOrder.Copy ? null : former;
+        bool isInUse = machine.Files.Read(MachineLayout.Mark) is not null;
+        return new SetupFacts(order, directory, held.Member.MemberDirectory)
+        {
+            IsConfigured = former is not null,
+            Data = held.Data,
+            IsFounding = held.IsFounding,
+            FormerCluster = order == SetupOrder.Init && (former is null || IsFounding) && machine.Files.Mark is { } mark && mark.Token != Token ? HexId.Text(mark.ClusterId) : null,
+            Address = edited is null || edited.Member.AdvertisePeerUrls.SequenceEqual(Member.AdvertisePeerUrls) ? AddressChange.None : AddressAfter(edited),
+            Name = edited is null || edited.Member.Name == Member.Name ? NameChange.None : IsNameTaken() ? NameChange.Taken : NameChange.New,
+            LeftBehind = edited is null ? null : LeftBehind(edited, getsData: order != SetupOrder.Init),
+            IsSplit = Member.WalDirectory is not null || WrittenPaths.IsMountPoint(Member.MemberDirectory),
+            Keys = keys is null ? GivenKeys.None : isInUse && machine.Files.Read(MachineLayout.ArchiveKeys)?.SequenceEqual(keys) == false ? GivenKeys.Conflicting : GivenKeys.Usable,
+            HasArchive = machine.Options.Archive is not null,
+        };
+    }
 
     /// <summary>A member that waits for its data has no database open. A port that is taken proves nothing, so the listener must show who it is.</summary>
     public async Task<bool> RunsAsync(CancellationToken cancellation)
@@ -58,21 +92,23 @@ internal sealed class MemberPlace(Machine machine)
 
     public bool HasDirectoriesOf(MemberPlace other) => IsSame(Member.MemberDirectory, other.Member.MemberDirectory) && IsSame(Member.EffectiveWalDirectory, other.Member.EffectiveWalDirectory);
 
-    /// <summary>The data must have left the former place. A copy may lack votes and writes that the member has acknowledged since.</summary>
-    /// <param name="former">The place that the configuration names.</param>
-    /// <param name="getsData">True if the command fills an empty machine.</param>
-    public void RequireMovedFrom(MemberPlace former, bool getsData)
-    {
-        if (getsData && !HasLog && !HasDatabase && !former.HasLog && !former.HasDatabase)
-            return;
-        RequireMoved(former.Member.MemberDirectory, Member.MemberDirectory, HasDatabase && !former.HasDatabase);
-        RequireMoved(former.Member.EffectiveWalDirectory, Member.EffectiveWalDirectory, HasLog && !former.HasLog);
-    }
+    /// <summary>Machines may swap addresses, and NAT may hide one. Both together are a typing error.</summary>
+    private AddressChange AddressAfter(MemberPlace former) =>
+        machine.Files.Record?.Machines.Any(other => other.PeerUrl == machine.PeerUrl && other.Name != former.Member.Name) == true && !OwnAddress.IsOwn(EtcdUrl.Parse(machine.PeerUrl).Host)
+            ? AddressChange.OfAnother
+            : AddressChange.New;
 
-    private static void RequireMoved(string from, string to, bool hasMoved)
+    private bool IsNameTaken() => machine.Files.Record?.Machines.Any(other => other.Name == Member.Name && !Member.AdvertisePeerUrls.Contains(other.PeerUrl)) == true;
+
+    /// <summary>The data must have left the former place. A copy may lack votes and writes that the member has acknowledged since.</summary>
+    private (string From, string To)? LeftBehind(MemberPlace former, bool getsData)
     {
-        if (!hasMoved && !IsSame(from, to))
-            throw new IOException($"nothing was changed, because the data has not moved. Stop the member, move {from} to {to}, and repeat this command");
+        if (getsData && Data == StoredData.None && former.Data == StoredData.None)
+            return null;
+        return Unless(HasDatabase && !former.HasDatabase, former.Member.MemberDirectory, Member.MemberDirectory)
+            ?? Unless(HasLog && !former.HasLog, former.Member.EffectiveWalDirectory, Member.EffectiveWalDirectory);
+
+        static (string, string)? Unless(bool hasMoved, string from, string to) => hasMoved || IsSame(from, to) ? null : (from, to);
     }
 
     private static bool IsSame(string path, string other) => Path.GetRelativePath(path, other) == ".";

@@ -12,7 +12,7 @@ internal static class Predecessor
     private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Takes back the succession of a restore that was interrupted. Its cluster has never served.</summary>
-    public static ClusterRecord? Without(ClusterRecord? record, ulong?[] attempts)
+    public static ClusterRecord? Without(ClusterRecord? record, ulong[] attempts)
     {
         if (record?.Successions is not [.., var last] || !attempts.Contains(last.ClusterId))
             return record;
@@ -25,7 +25,7 @@ internal static class Predecessor
     public static TimeSpan? LongestInterval(ClusterRecord? record) =>
         record?.Machines.Where(static machine => machine.AwaitedUntil == 0).Max(static machine => (TimeSpan?)IntervalOf(machine));
 
-    /// <exception cref="IOException">One of its machines answers.</exception>
+    /// <summary>Refuses if one of its machines answers.</summary>
     public static Task RequireStoppedAsync(Machine machine, ClusterRecord? record, CancellationToken cancellation) =>
         record is null ? Task.CompletedTask : Task.WhenAll(machine.OthersIn(record).Select(address => RequireStoppedAsync(address, record, cancellation)));
 
@@ -47,6 +47,6 @@ internal static class Predecessor
             return;
         }
 
-        throw new IOException($"a member of this cluster still runs with its data at {address.Authority}. Use 'tenet join', or stop all members and move their data away");
+        throw new Refusal.StillServes(address.Authority).ToException();
     }
 }

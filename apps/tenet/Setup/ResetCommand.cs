@@ -63,7 +63,7 @@ internal sealed class ResetCommand(FlagSet flags)
     {
         // Without a configuration, these directories may be those of a member from flags. Only the files of an interrupted command show otherwise.
         string pki = Path.Combine(_setup.Directory, MachineLayout.Pki);
-        bool isInterrupted = File.Exists(Path.Combine(_setup.DataDirectory, DataFiles.FoundingToken));
+        bool isInterrupted = File.Exists(Path.Combine(_setup.DataDirectory, DataFiles.FoundingToken)) || Directory.Exists(Path.Combine(pki, MachineLayout.Staged));
         if (!installation.IsConfigured && !isInterrupted && !File.Exists(Path.Combine(pki, MachineLayout.Mark)))
             return [];
         IEnumerable<string> data = installation.IsConfigured ? DataOf(installation.Member) : Entries(_setup.DataDirectory, "member.*").Where(_ => isInterrupted);
@@ -86,7 +86,7 @@ internal sealed class ResetCommand(FlagSet flags)
 
     private static async Task CheckAsync(Installation installation, string[] paths, Invocation invocation)
     {
-        if (installation.Place.IsDatabaseOpen() || (installation.Service is null && await installation.Place.RunsAsync(invocation.Cancellation)))
+        if (installation.IsInUse || installation.Place.IsDatabaseOpen() || (installation.Service is null && await installation.Place.RunsAsync(invocation.Cancellation)))
         {
             string how = installation.Service is null ? "" : " with 'systemctl stop tenet'";
             throw new IOException($"nothing was deleted, because the member runs. Remove it with 'tenetctl member remove'. If its whole cluster is to end, stop it{how}");

@@ -28,6 +28,10 @@ internal static class SetupCommands
                     OpenSsl.Require("TLS");
                 return await run(invocation);
             }
+            catch (OperationCanceledException)
+            {
+                throw new Refusal.Interrupted().ToException();
+            }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or FlagsRefusedException or MemberStartException
                 or TrustException)
             {

@@ -26,6 +26,7 @@ internal sealed class SetupFlags
     private readonly Flag<uint> _port;
     private readonly Flag<string> _peers;
     private readonly Flag<bool>? _noStart;
+    private readonly Flag<bool>? _takeArchive;
     private readonly List<Flag> _ofMember = [];
 
     /// <param name="flags">The command's flags.</param>
@@ -38,6 +39,7 @@ internal sealed class SetupFlags
         _port = flags.Unsigned32("port", 2379, "port for clients. The next is for members, and the one after that for metrics");
         _peers = flags.Text("peer", "", "new address of another machine, if all have moved: HOST or HOST:PEER_PORT, comma-separated");
         _noStart = canStart ? flags.Switch("no-start", false, "only write the files") : null;
+        _takeArchive = isSetUp ? null : flags.Switch("take-archive", false, "use the archive although a command has reserved it whose member will never start");
         _host.IsHidden = _port.IsHidden = _peers.IsHidden = isSetUp;
         foreach (MemberFlag flag in isSetUp ? [] : SharedSettings.Writable)
         {
@@ -54,7 +56,11 @@ internal sealed class SetupFlags
 
     public bool Starts => _noStart is { Value: false };
 
-    public bool NamesHost => _host.Value.Length > 0;
+    public bool TakesArchive => _takeArchive is { Value: true };
+
+    public bool NamesPeers => _peers.Value.Length > 0;
+
+    private bool NamesHost => _host.Value.Length > 0;
 
     /// <param name="port">The port of those that name none.</param>
     public string[] PeerUrls(string port) => [.. _peers.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(peer => PeerUrl(peer, port))];

@@ -113,7 +113,7 @@ internal sealed class SystemdService(ServiceAccount account)
 
     private static string Property(string name) => Run("systemctl", "show", "--value", $"--property={name}", Unit);
 
-    private static string Run(string program, params string[] arguments)
+    public static string Run(string program, params string[] arguments)
     {
         try
         {

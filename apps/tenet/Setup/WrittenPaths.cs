@@ -5,8 +5,8 @@ using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Setup;
 
-/// <summary>The directories in which a configuration lets the member write.</summary>
-internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, ServiceAccount? account)
+/// <summary>The directories in which a configuration lets the member write. Each change leaves the step that takes it back.</summary>
+internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, ServiceAccount? account, Stack<Action> undo)
 {
     private const UnixFileMode Readable = FilePermissions.PrivateDirectory | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
@@ -20,12 +20,12 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
         settings.Text("log-outputs").Split(',').Append(settings.Text("audit-log")).Where(static path => Path.IsPathRooted(path) && path.Split('/') is not ["", "dev" or "proc", ..]);
 
     /// <summary>Makes a directory that the service can get through, whatever root's umask is.</summary>
-    public static void CreateReadable(string? directory)
+    public static void CreateReadable(string? directory, Stack<Action> undo)
     {
         if (string.IsNullOrEmpty(directory) || Directory.Exists(directory))
             return;
-        CreateReadable(Path.GetDirectoryName(directory));
-        DurableDirectory.Create(OsFileSystem.Instance, directory);
+        CreateReadable(Path.GetDirectoryName(directory), undo);
+        Create(directory, undo);
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(directory, Readable);
     }
@@ -34,8 +34,8 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
     {
         foreach (string directory in Needed)
         {
-            CreateReadable(Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(directory)));
-            DurableDirectory.Create(OsFileSystem.Instance, directory);
+            CreateReadable(Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(directory)), undo);
+            Create(directory, undo);
             TryToOwn(directory);
         }
     }
@@ -46,7 +46,7 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
         foreach (string directory in Archive)
         {
             if (!Directory.Exists(directory) && IsMountPoint(Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(directory))))
-                Try(() => DurableDirectory.Create(OsFileSystem.Instance, directory));
+                Try(() => Create(directory, undo));
             TryToOwn(directory);
         }
     }
@@ -60,7 +60,12 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
             foreach (string directory in new[] { options.Member.MemberDirectory, options.Member.EffectiveWalDirectory }.Where(Directory.Exists))
                 ArchiveAccess.ProbeDirectory(directory);
             foreach (string file in LogFiles)
-                OsFileSystem.Instance.Open(file, File.Exists(file) ? FileOpenMode.Existing : FileOpenMode.CreateNew, FileAccess.ReadWrite).Dispose();
+            {
+                bool isNew = !File.Exists(file);
+                OsFileSystem.Instance.Open(file, isNew ? FileOpenMode.CreateNew : FileOpenMode.Existing, FileAccess.ReadWrite).Dispose();
+                if (isNew)
+                    undo.Push(() => File.Delete(file));
+            }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -70,27 +75,40 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
 
     private static IEnumerable<string> ParentsOf(string?[] paths) => paths.Select(static path => Path.GetDirectoryName(path)).OfType<string>().Distinct();
 
-    private static bool IsMountPoint(string? directory) => directory != Path.GetPathRoot(directory) && Directory.GetLogicalDrives().Contains(directory);
+    public static bool IsMountPoint(string? directory) => directory != Path.GetPathRoot(directory) && Directory.GetLogicalDrives().Contains(directory);
 
     /// <summary>Only such a directory is given to the service. One with other content belongs to somebody.</summary>
     private static bool IsFree(string directory) => Directory.Exists(directory)
         && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 }).All(static entry => Path.GetFileName(entry) is "lost+found" or "member");
 
-    private static void Try(Action change)
+    private static void Create(string directory, Stack<Action> undo)
+    {
+        if (Directory.Exists(directory))
+            return;
+        DurableDirectory.Create(OsFileSystem.Instance, directory);
+        undo.Push(() => Directory.Delete(directory));
+    }
+
+    /// <summary>For a change that may be forbidden. A network file system may give root no rights, and a bucket may forbid deletions.</summary>
+    public static bool Try(Action change)
     {
         try
         {
             change();
+            return true;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // A network file system may give root no rights. The next step shows whether the service has them.
+            return false;
         }
     }
 
     private void TryToOwn(string directory)
     {
-        if (account is not null && IsFree(directory))
-            Try(() => account.Own(directory));
+        if (account is null || !IsFree(directory))
+            return;
+        string owner = SystemdService.Run("stat", "--dereference", "--format=%u:%g", directory);
+        if (Try(() => account.Own(directory)))
+            undo.Push(() => SystemdService.Run("chown", owner, directory));
     }
 }

@@ -7,6 +7,9 @@ internal class ArchiveException(string message) : IOException(message)
 {
     /// <summary>The states that may be meant, if the archive cannot tell which one is.</summary>
     public IReadOnlyList<ArchivePoint> Candidates { get; init; } = [];
+
+    /// <summary>The clusters that may be meant, with their points; null if that is not the problem.</summary>
+    public string? Clusters { get; init; }
 }
 
 /// <summary>An object cannot be read, although it may be sound: the store refuses it, it is gone, or it needs a key or a later program.</summary>

@@ -20,17 +20,20 @@ internal sealed class ArchiveReservation(ArchiveObjects archive, Timelines seen,
 
     private string Name => _prefix + cluster;
 
-    public bool IsHeld(CancellationToken cancellation) => archive.Store.List(_prefix, cancellation).SequenceEqual([Name]);
+    public bool IsHeld(CancellationToken cancellation) => archive.Store.List(_prefix, cancellation).Contains(Name);
 
+    /// <param name="isPassed">True for a cluster whose reservation does not count. That holds only for those that are there at the beginning.</param>
+    /// <param name="cancellation">Ends the attempts.</param>
     /// <returns>Null if the cluster has the archive; otherwise what is in the way.</returns>
     /// <exception cref="IOException">The store cannot be written.</exception>
-    public async Task<string?> TakeAsync(CancellationToken cancellation)
+    public async Task<string?> TakeAsync(Func<string, bool> isPassed, CancellationToken cancellation)
     {
+        string[] passed = [.. Names(isPassed, cancellation).Where(name => name != Name)];
         for (int attempt = 1; ; attempt++)
         {
             try
             {
-                string? obstacle = TryToTake(cancellation);
+                string? obstacle = TryToTake(passed, cancellation);
                 if (obstacle is null || attempt == Attempts)
                     return obstacle;
             }
@@ -43,7 +46,12 @@ internal sealed class ArchiveReservation(ArchiveObjects archive, Timelines seen,
         }
     }
 
-    public void Release() => archive.Store.Delete(Name, CancellationToken.None);
+    /// <summary>Deletes the reservations of these clusters.</summary>
+    public void Release(Func<string, bool> isOver)
+    {
+        foreach (string name in Names(isOver, CancellationToken.None))
+            archive.Store.Delete(name, CancellationToken.None);
+    }
 
     private static string PrefixOf(Timelines timelines)
     {
@@ -51,23 +59,26 @@ internal sealed class ArchiveReservation(ArchiveObjects archive, Timelines seen,
         return $"reserved.{Convert.ToHexStringLower(Sha256.Of(Encoding.ASCII.GetBytes(clusters)).AsSpan(0, DigestBytes))}.";
     }
 
-    private string? TryToTake(CancellationToken cancellation)
+    private IEnumerable<string> Names(Func<string, bool> isMeant, CancellationToken cancellation) =>
+        archive.Store.List(_prefix, cancellation).Where(name => isMeant(name[_prefix.Length..]));
+
+    private string? TryToTake(string[] passed, CancellationToken cancellation)
     {
-        bool isFree = archive.Store.List(_prefix, cancellation).Count == 0;
+        bool isFree = !archive.Store.List(_prefix, cancellation).Except(passed).Any();
         if (isFree)
             archive.WriteClear(Name, [], cancellation);
-        string? obstacle = Obstacle(cancellation);
+        string? obstacle = Obstacle(passed, cancellation);
         if (obstacle is not null && isFree)
-            Release();
+            archive.Store.Delete(Name, CancellationToken.None);
         return obstacle;
     }
 
-    private string? Obstacle(CancellationToken cancellation)
+    private string? Obstacle(string[] passed, CancellationToken cancellation)
     {
-        IReadOnlyList<string> names = archive.Store.List(_prefix, cancellation);
+        string[] names = [.. archive.Store.List(_prefix, cancellation).Except(passed)];
         if (names.FirstOrDefault(name => name != Name) is { } other)
-            return $"another 'tenet init' has reserved the archive. If its machine will never start, delete {archive.PathOf(other)}";
+            return $"another 'tenet init' has reserved the archive for the cluster {other[_prefix.Length..]}";
         bool isUnchanged = PrefixOf(Timelines.Read(archive, cancellation).Without(cluster)) == _prefix;
-        return names.Count > 0 && isUnchanged ? null : "another cluster has just begun to use the archive";
+        return names.Length > 0 && isUnchanged ? null : "another cluster has just begun to use the archive";
     }
 }

@@ -17,6 +17,9 @@ internal sealed class WriterProbe(ArchiveObjects archive, Timelines seen, TimePr
 
     private readonly IArchiveStore _store = archive.Store;
 
+    /// <summary>True to set nothing aside. Only a writer with new entries is found then, and the archive need not be reserved.</summary>
+    public bool OnlyReads { get; init; }
+
     /// <summary>A writer takes one period to notice, and one to write. The rest is for its upload, or for an election.</summary>
     public static TimeSpan TimeFor(TimeSpan interval) => 1.5 * interval + TimeSpan.FromSeconds(5);
 
@@ -24,12 +27,15 @@ internal sealed class WriterProbe(ArchiveObjects archive, Timelines seen, TimePr
     /// <exception cref="IOException">The store has failed, so nobody can tell.</exception>
     public async Task<string?> FindAsync(TimeSpan time, CancellationToken cancellation)
     {
-        PutBack();
+        if (!OnlyReads)
+            PutBack();
         long began = clock.GetTimestamp();
         HashSet<ObjectName> known = [.. Entries(cancellation)];
         TimeSpan rest = TimeSpan.FromTicks(Math.Min(RestFactor * clock.GetElapsedTime(began).Ticks, RestMax.Ticks));
         if (known.FirstOrDefault(name => name.Last.Index > seen.Find(name.Cluster)!.Catalog.End.Index) is { } later)
             return later.Cluster;
+        if (OnlyReads)
+            return await WatchAsync(known, time + rest, cancellation);
         try
         {
             ObjectName[] last = [.. known.GroupBy(static name => name.Cluster).SelectMany(static all => all.GroupBy(static name => name.Last.Index).MaxBy(static some => some.Key)!)];
@@ -45,7 +51,7 @@ internal sealed class WriterProbe(ArchiveObjects archive, Timelines seen, TimePr
     }
 
     /// <summary>Ends a probe, also one that was killed. An object that its writer has made again stays, because later ones continue its chain.</summary>
-    private void PutBack()
+    public void PutBack()
     {
         string[] names = [.. seen.All.SelectMany(timeline => _store.List($"{timeline.Cluster}/log/", CancellationToken.None))];
         foreach (string name in ArchiveObjects.AsideIn(names).Select(static name => name.ToString()))

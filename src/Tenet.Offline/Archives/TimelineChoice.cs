@@ -71,8 +71,11 @@ internal sealed class TimelineChoice(Timelines timelines, string named, Func<Tim
 
     private Timeline OnlyOf(IReadOnlyList<Timeline> candidates, ArchiveTarget target) => candidates is [var only] ? only : throw Several(candidates, target);
 
-    private ArchiveException Several(IReadOnlyList<Timeline> candidates, ArchiveTarget target) =>
-        ArchiveMoment.Ambiguous($"the archive has several clusters; choose one with --cluster: {Timelines.Describe(candidates)}", Points(candidates, target));
+    private ArchiveException Several(IReadOnlyList<Timeline> candidates, ArchiveTarget target)
+    {
+        string clusters = ArchiveMoment.Ambiguous(Timelines.Describe(candidates), Points(candidates, target)).Message;
+        return new ArchiveException($"the archive has several clusters; choose one with --cluster: {clusters}") { Clusters = clusters };
+    }
 
     private IEnumerable<PastPoint> Points(IEnumerable<Timeline> candidates, ArchiveTarget target) =>
         candidates.SelectMany(each => statesOf(each, target).Select(state => ArchiveMoment.PointOf(each.Cluster, state)));

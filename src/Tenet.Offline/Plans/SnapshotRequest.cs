@@ -35,8 +35,7 @@ internal sealed record SnapshotRequest(string File, ulong RevisionBump, ulong Re
         }
         catch (Exception failure) when (Commands.OfflineCommands.IsOfFiles(failure))
         {
-            const string NoChecksum = "the snapshot has no checksum: it is incomplete, or not from 'snapshot save'. 'tenetutl snapshot salvage' makes a snapshot of a member's own database";
-            throw new IOException(failure.Message == SnapshotRestore.HashIsMissing ? NoChecksum : failure.Message, failure);
+            throw new IOException((failure as OfflineException)?.Explanation ?? failure.Message, failure);
         }
     }
 }

@@ -27,8 +27,8 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     /// <summary>A database that is made in the data directory to restore it from. It is moved into place, not copied.</summary>
     public const string SourceDatabase = DataFiles.RestoreSource;
 
-    public const string HashIsMissing = "snapshot missing hash but --skip-hash-check=false";
-
+    private const string NoChecksum = "the snapshot has no checksum: it is incomplete, or not from 'snapshot save'. 'tenetutl snapshot salvage' makes a snapshot of a member's own database";
+    private const string WrongChecksum = "the snapshot is damaged: its checksum is wrong. Use another one. If there is none, 'tenetutl snapshot salvage' saves what can be read";
     private const string Building = ".restoring";
     private const int ChecksumBytes = Sha256.Bytes;
     private const int SectorBytes = 512;
@@ -165,7 +165,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         using IFile source = OpenSource(options.Snapshot);
         bool hasChecksum = HasChecksum(source);
         if (!hasChecksum && !options.SkipHashCheck)
-            throw new OfflineException(HashIsMissing);
+            throw new OfflineException("snapshot missing hash but --skip-hash-check=false") { Explanation = NoChecksum };
         long length = hasChecksum ? source.Length - ChecksumBytes : source.Length;
         CopySpace space = CopySpace.Beside(files, target);
         space.Require(length);
@@ -191,7 +191,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         source.Read(expected, length);
         byte[] found = sha256.Finish();
         if (!expected.AsSpan().SequenceEqual(found))
-            throw new OfflineException($"expected sha256 {Text(expected)}, got {Text(found)}");
+            throw new OfflineException($"expected sha256 {Text(expected)}, got {Text(found)}") { Explanation = WrongChecksum };
     }
 
     private IFile OpenSource(string path)

@@ -44,6 +44,7 @@ public sealed class InitTests
         await machine.RefusesAsync("encrypted with the key", "init", "--snapshot", machine["snapshot.db"]);
 
         // The machine's copy is newer than the snapshot: it has one more user.
+        Directory.CreateDirectory(machine["pki"]);
         File.Copy($"{Sample}/{record}", machine["pki/record"]);
         await machine.ServeAsync("init", "--snapshot", machine["snapshot.db"], "--backup-key-file", $"{Sample}/backup.keys");
         Assert.Equal("hello", await machine.ControlAsync("--cacert", $"{Sample}/ca.crt", "get", "/app/greeting", "--print-value-only"));

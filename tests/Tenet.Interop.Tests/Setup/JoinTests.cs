@@ -37,7 +37,7 @@ public sealed class JoinTests
         await NeverSendsAsync(second, token, theirs, stranger["pki/peer.crt"], stranger["pki/member.key"], "it has another CA");
         await NeverSendsAsync(second, token, ours + theirs, stranger["pki/peer.crt"], stranger["pki/member.key"], "does not fit the token's CA");
         await NeverSendsAsync(second, token, ours, first["app/tls.crt"], first["app/tls.key"], "not that of a member");
-        Assert.Equal([second["pki/member.key"]], Directory.GetFiles(second[""], "*", SearchOption.AllDirectories));
+        Assert.Empty(Directory.GetFileSystemEntries(second[""]));
 
         await File.WriteAllTextAsync(second["token"], $"{token}\r\n", Encoding.Unicode);
         await second.ServeAsync("join", "--token-file", second["token"]);

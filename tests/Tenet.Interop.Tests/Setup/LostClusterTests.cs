@@ -58,15 +58,15 @@ public sealed class LostClusterTests
 
     /// <summary>Later releases must find this name.</summary>
     [Fact]
-    public async Task A_reservation_holds_until_a_person_deletes_it()
+    public async Task A_reservation_holds_until_a_command_takes_the_archive()
     {
         await using Installed machine = new("n1");
         string url = machine.Archive();
         string stored = machine["archive/reserved.e3b0c44298fc1c14.912beb12aacfbd7f"];
         await File.WriteAllTextAsync(stored, "");
-        await machine.RefusesAsync($"delete {stored}", "init", "--backup-url", url);
-        File.Delete(stored);
-        await machine.ServeAsync("init", "--backup-url", url);
+        await machine.RefusesAsync("add --take-archive", "init", "--backup-url", url);
+        await machine.ServeAsync("init", "--backup-url", url, "--take-archive");
+        Assert.False(File.Exists(stored));
     }
 
     [ObjectStoreFact]
@@ -143,7 +143,7 @@ public sealed class LostClusterTests
         Directory.Delete(old["data/member"], recursive: true);
         string token = await next.ServeAsync("init", "--snapshot", old["saved.db"], "--backup-key-file", old["pki/backup.keys"]);
 
-        // The first attempt ends between the new keys and the new configuration.
+        // The first attempt is admitted with new keys, and then cannot write its configuration.
         DirectoryInfo obstacle = Directory.CreateDirectory(old["tenet.yaml.new.tmp"]);
         await old.RefusesAsync(obstacle.Name, "join", token);
         obstacle.Delete();

@@ -28,11 +28,12 @@ internal static class DataFiles
     public const string NextMember = "member.next";
     public const string FoundingToken = "member.founding";
     public const string Staging = "member.staging";
+    public const string Setup = "member.setup";
     public const string Removed = "member.removed";
     public const string RestoreSource = "member.restoring-db";
 
     /// <summary>True for the names that a planned start may leave in a data directory.</summary>
-    public static bool IsOfFounding(string name) => name is FoundingToken or FoundingToken + ".tmp" or Staging or Removed;
+    public static bool IsOfFounding(string name) => name is FoundingToken or FoundingToken + ".tmp" or Staging or Setup or Removed;
 
     /// <summary>True for Tenet's own names that a start may find beside the directory <c>member</c>.</summary>
     public static bool IsExpected(string name) =>

@@ -8,6 +8,9 @@ namespace Tenet.Server.Startup;
 /// <summary>What a planned start does to the data directory (docs/spec/founding.md). A crash between any two steps loses nothing.</summary>
 internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment environment)
 {
+    /// <summary>Follows the token in the mark of a restore.</summary>
+    public const string RestoreSuffix = "-restore";
+
     private const int TokenBytes = 16;
 
     private readonly IFileSystem _files = environment.Files;

@@ -8,9 +8,6 @@ namespace Tenet.Server.Startup;
 /// <summary>The start of a member that has a plan and no usable data. It gathers the facts, and does what <see cref="FoundingDecision"/> says.</summary>
 internal sealed class PlannedStart(MemberOptions options, MemberEnvironment environment, IPlanSource source)
 {
-    /// <summary>Follows the token in the mark of a restore.</summary>
-    private const string RestoreSuffix = "-restore";
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>After the archive was listed, which may be slow and cost money.</summary>
@@ -58,7 +55,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
 
     /// <summary>One attempt of <see cref="RunAsync"/>.</summary>
     /// <exception cref="IOException">The plan cannot be read, or a founding or a restore has failed.</exception>
-    public async Task<Placement> TryAsync(bool hasRemains, ulong removedId)
+    private async Task<Placement> TryAsync(bool hasRemains, ulong removedId)
     {
         ClusterPlan plan = await source.ReadAsync(_cancellation);
         SurveyQuestion question = new(plan.Members.Select(static planned => planned.PeerUrl).Union(plan.SurplusUrls), ClusterId: 0, HealingState.Healthy, 2 * options.ElectionTimeout);
@@ -87,7 +84,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
     {
         MemberOptions alone = _files.Alone(_files.Begin());
         ClusterStart start = ClusterFounding.FromOptions(alone)!;
-        Task MarkAsync() => source.WriteMarkAsync(new FoundingMark(start.ClusterId, alone.InitialClusterToken + (request is null ? "" : RestoreSuffix)), _cancellation);
+        Task MarkAsync() => source.WriteMarkAsync(new FoundingMark(start.ClusterId, alone.InitialClusterToken + (request is null ? "" : FoundingFiles.RestoreSuffix)), _cancellation);
         if (request is null)
         {
             await MarkAsync();
@@ -119,7 +116,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
     private MarkOrigin OriginOf(FoundingMark? mark) => _files.Token switch
     {
         { } token when mark?.Token == token => MarkOrigin.OwnFounding,
-        { } token when mark?.Token == token + RestoreSuffix => MarkOrigin.OwnRestore,
+        { } token when mark?.Token == token + FoundingFiles.RestoreSuffix => MarkOrigin.OwnRestore,
         _ => MarkOrigin.Other,
     };
 
