@@ -82,7 +82,7 @@ long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadT
 long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall' reads=tests/gray alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/Tenet.TestSupport tests/change-of-ca.sh :!*.md' alone=yes
 long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
-long credentials     240s  project=Interop needs='native etcd' tests=.Setup.CredentialTests. reads='docs/operations/credentials.md eng/get-released.sh'
+long credentials     240s  project=Interop needs='native etcd' tests='.Setup.CredentialTests. .Setup.SecretTests.' reads='docs/operations/credentials.md eng/get-released.sh'
 long lost-clusters   240s  project=Interop needs='native etcd s3 faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
 # The released tenetctl gives its first renewal five seconds, and spends them in the JIT compiler on a busy machine.

@@ -93,7 +93,7 @@ internal static class Launcher
     {
         FlagValues flags = new();
         ParsedArguments parsed = FlagParser.Parse(arguments, flags);
-        flags = parsed.Problem is null ? Complete(flags, parsed.Rest, Variables(), log) : throw new FlagsRefusedException(parsed.Problem);
+        flags = parsed.Problem is null ? Complete(flags, parsed.Rest, arguments, Variables(), log) : throw new FlagsRefusedException(parsed.Problem);
         return WithMachine(Configuration.Options(flags), flags, log);
     }
 
@@ -107,6 +107,7 @@ internal static class Launcher
         FlagValues flags, IReadOnlyList<string> rest, string[] arguments, out TracingSettings? tracing, out ProcessLog log, out IDisposable? machineLock)
     {
         (tracing, machineLock) = (null, null);
+        string[] shown = ["tenet", .. ShownSettings.Of(flags).Select(static setting => "--" + setting)];
         Dictionary<string, string> variables = Variables();
         // Until the log is configured, lines go to etcd's default output.
         bool formatIsGiven = flags.IsGiven("log-format") || variables.ContainsKey("ETCD_LOG_FORMAT");
@@ -116,7 +117,7 @@ internal static class Launcher
         try
         {
             string file = ConfigurationFile.PathOf(flags, variables);
-            flags = Complete(flags, rest, variables, log);
+            flags = Complete(flags, rest, arguments, variables, log);
             if (flags.Text("pki-dir") is { Length: > 0 } pki)
                 machineLock = MachineLock.Take(pki, Configuration.Options(flags).Member);
             log = Configuration.Log(flags).Open(TimeProvider.System);
@@ -144,7 +145,7 @@ internal static class Launcher
         // A conflict between a flag and its variable has been logged already, and nothing else is logged.
         if (problem == "")
             return null;
-        log.Info("Running: ", new LogField("args", (string[])["tenet", .. SecretFlags.Hide(arguments)]));
+        log.Info("Running: ", new LogField("args", shown));
         if (problem is not null)
             log.Warn("failed to verify flags", new LogField("error", problem));
         else if (flags.Text("data-dir").Length == 0)
@@ -152,14 +153,19 @@ internal static class Launcher
         return problem is null ? options : null;
     }
 
+    /// <summary>Only a switch's value and a word in the place of a command are quoted. Another argument may be a token, or the rest of a password.</summary>
+    private static string NoFlag(string word, int place) => word is "true" or "false" || (place == 1 && word.All(static letter => letter is (>= 'a' and <= 'z') or '-'))
+        ? $"\"{word}\" is not a valid flag{ClientHint(word)}"
+        : $"argument {place} is not a valid flag";
+
     /// <summary>People who have just run <c>tenet init</c> try these next.</summary>
     private static string ClientHint(string word) =>
         word is "status" or "get" or "put" or "member" or "user" or "backup" or "history" ? $". The client has this command: run 'tenetctl {word}'" : "";
 
-    private static FlagValues Complete(FlagValues flags, IReadOnlyList<string> rest, Dictionary<string, string> variables, ILog log)
+    private static FlagValues Complete(FlagValues flags, IReadOnlyList<string> rest, string[] arguments, Dictionary<string, string> variables, ILog log)
     {
         if (rest.Count > 0)
-            throw new FlagsRefusedException($"\"{rest[0]}\" is not a valid flag{ClientHint(rest[0])}");
+            throw new FlagsRefusedException(NoFlag(rest[0], arguments.Length - rest.Count + 1));
         if (ConfigurationFile.PathOf(flags, variables) is { Length: > 0 } file)
             ConfigurationFile.Read(file, flags = new FlagValues { AreFromFile = true });
         else if (EnvironmentVariables.Apply(variables, flags, log) is { } malformed)

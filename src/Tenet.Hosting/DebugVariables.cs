@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Text;
+using Tenet.Hosting.Settings;
 using Tenet.Raft;
 using Tenet.Server;
 
@@ -20,8 +21,7 @@ internal sealed class DebugVariables(Member member)
         {
             json.WriteStartObject();
             json.WriteStartArray("cmdline");
-            foreach (string argument in SecretFlags.Hide(Environment.GetCommandLineArgs()))
-                json.WriteStringValue(argument);
+            json.WriteStringValue(ShownSettings.Program);
             json.WriteEndArray();
             json.WriteNumber("file_descriptor_limit", ProcessMetrics.OpenFilesMax());
             WriteMemory(json);

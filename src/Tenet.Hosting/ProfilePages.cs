@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Tenet.Hosting.Settings;
 using Tenet.Rpc.Http;
 
 namespace Tenet.Hosting;
@@ -29,7 +30,7 @@ public static class ProfilePages
     public static IReadOnlyList<HttpEndpoint> All { get; } =
     [
         Page("", Index, "text/html; charset=utf-8"),
-        Page("cmdline", static () => string.Join('\0', SecretFlags.Hide(Environment.GetCommandLineArgs()))),
+        Page("cmdline", static () => ShownSettings.Program),
         Page("goroutine", Threads),
         Page("threadcreate", Threads),
         Page("heap", Heap),

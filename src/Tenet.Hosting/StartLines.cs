@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
+using Tenet.Hosting.Settings;
 using Tenet.Server;
 using Tenet.State.Apply;
 
@@ -49,9 +50,9 @@ internal static class StartLines
             new("local-address", localAddress?.ToString() ?? ""),
             new("cors", options.CorsOrigins.Order(StringComparer.Ordinal)),
             new("host-whitelist", options.HostWhitelist.Order(StringComparer.Ordinal)),
-            new("initial-cluster", initialized ? "" : Founders(options)),
+            Text("initial-cluster", initialized ? "" : Founders(options)),
             new("initial-cluster-state", member.InitialClusterState == InitialClusterState.New ? "new" : "existing"),
-            new("initial-cluster-token", initialized ? "" : options.DiscoveryEndpoints.Count > 0 ? member.DiscoveryToken : member.InitialClusterToken),
+            Text("initial-cluster-token", initialized ? "" : options.DiscoveryEndpoints.Count > 0 ? member.DiscoveryToken : member.InitialClusterToken),
             new("quota-backend-bytes", member.QuotaBackendBytes == 0 ? Quota.DefaultBytes : member.QuotaBackendBytes),
             new("max-request-bytes", member.MaxRequestBytes),
             new("max-concurrent-streams", options.MaxConcurrentStreams),
@@ -63,18 +64,18 @@ internal static class StartLines
             new("auto-compaction-mode", member.AutoCompaction == AutoCompactionMode.Revision ? "revision" : "periodic"),
             new("auto-compaction-retention", retention),
             new("auto-compaction-interval", retention),
-            new("discovery-token", member.DiscoveryToken),
-            new("discovery-endpoints", string.Join(',', options.DiscoveryEndpoints)),
+            Text("discovery-token", member.DiscoveryToken),
+            Text("discovery-endpoints", string.Join(',', options.DiscoveryEndpoints)),
             new("discovery-dial-timeout", options.DiscoveryDialTimeout),
             new("discovery-request-timeout", member.DiscoveryRequestTimeout),
             new("discovery-keepalive-time", options.DiscoveryKeepAliveTime),
             new("discovery-keepalive-timeout", options.DiscoveryKeepAliveTimeout),
             new("discovery-insecure-transport", options.DiscoveryInsecureTransport),
             new("discovery-insecure-skip-tls-verify", options.DiscoveryTls.SkipServerVerification),
-            new("discovery-cert", options.DiscoveryTls.CertFile),
-            new("discovery-key", options.DiscoveryTls.KeyFile),
-            new("discovery-cacert", options.DiscoveryTls.TrustedCaFile),
-            new("discovery-user", options.DiscoveryUser),
+            Text("discovery-cert", options.DiscoveryTls.CertFile),
+            Text("discovery-key", options.DiscoveryTls.KeyFile),
+            Text("discovery-cacert", options.DiscoveryTls.TrustedCaFile),
+            Text("discovery-user", options.DiscoveryUser),
             new("downgrade-check-interval", member.DowngradeCheckTime),
             new("max-learners", member.MaxLearners),
             new("v2-deprecation", "write-only"));
@@ -107,6 +108,8 @@ internal static class StartLines
             new("advertise-client-urls", options.Member.AdvertiseClientUrls),
             new("listen-client-urls", Texts(options.ListenClientUrls)),
             new("listen-metrics-urls", Texts(options.ListenMetricsUrls)));
+
+    private static LogField Text(string flag, string value) => new(flag, ShownSettings.Value(flag, value));
 
     private static string[] Texts(IReadOnlyList<EtcdUrl> urls) => [.. urls.Select(url => url.Text)];
 }

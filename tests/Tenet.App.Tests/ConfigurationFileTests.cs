@@ -165,7 +165,7 @@ public sealed class ConfigurationFileTests : IDisposable
     [InlineData("log-outputs: {a: b}", "log-outputs must be a list")]
     [InlineData("name: [a]", "name must be a single text")]
     [InlineData("name: [a", ", line 2: While parsing")]
-    [InlineData("discovery-config: {client: {secure: {server-name: x}}}", "discovery-config.client.secure.server-name: x is not supported")]
+    [InlineData("discovery-config: {client: {secure: {server-name: x}}}", "discovery-config.client.secure.server-name is not supported with this value")]
     [InlineData("initial-cluster-state: x", "unexpected clusterState \"x\"")]
     [InlineData("listen-peer-urls: foo", "unexpected error setting up listen-peer-urls: URL scheme must be http, https, unix, or unixs: foo")]
     public void An_unknown_setting_is_refused_with_its_place_and_help(string text, string problem)

@@ -18,15 +18,15 @@ public sealed class EnvironmentVariablesTests
     }
 
     [Theory]
-    [InlineData("ETCD_BACKUP_URL", "--backup-url")]
-    [InlineData("ETCD_DISCOVERY_PASSWORD", "-discovery-password")]
-    public void Secrets_are_not_logged(string variable, string flag)
+    [InlineData("ETCD_BACKUP_URL")]
+    [InlineData("ETCD_DISCOVERY_TOKEN")]
+    [InlineData("ETCD_DISCOVERY_PASSWORD")]
+    public void Secrets_are_not_logged(string variable)
     {
         const string Secret = "s3://key:secret=@bucket";
         RecordingLog log = new();
         EnvironmentVariables.Apply(new Dictionary<string, string> { [variable] = Secret }, new FlagValues(), log);
         Assert.EndsWith("variable-value=***", Assert.Single(log.Lines));
-        Assert.Equal([flag, "***", "--name=n", $"{flag}=***", "--read-only"], Hosting.SecretFlags.Hide([flag, Secret, "--name=n", $"{flag}={Secret}", "--read-only"]));
     }
 
     [Fact]
@@ -52,6 +52,6 @@ public sealed class EnvironmentVariablesTests
     {
         RecordingLog log = new();
         Assert.Null(EnvironmentVariables.Apply(new Dictionary<string, string> { ["ETCD_FOO"] = "1" }, new FlagValues(), log));
-        Assert.Equal("Warn unrecognized environment variable environment-variable=ETCD_FOO=1", Assert.Single(log.Lines));
+        Assert.Equal("Warn unrecognized environment variable environment-variable=ETCD_FOO=***", Assert.Single(log.Lines));
     }
 }

@@ -46,7 +46,7 @@ public sealed class FlagParserTests
     [InlineData("flag provided but not defined: -snapshot-cuont\n(did you mean --snapshot-count?)", "--snapshot-cuont", "1")]
     [InlineData("flag provided but not defined: -proxy-read-timeuot\n(did you mean --raft-read-timeout?)", "--proxy-read-timeuot")]
     [InlineData("flag needs an argument: -name", "--name")]
-    [InlineData("bad flag syntax: --=x", "--=x")]
+    [InlineData("bad flag syntax: --=***", "--=x")]
     [InlineData("bad flag syntax: ---x", "---x")]
     [InlineData("invalid boolean value \"maybe\" for -pre-vote: parse error", "--pre-vote=maybe")]
     [InlineData("invalid value \"-1\" for flag -heartbeat-interval: parse error", "--heartbeat-interval=-1")]

@@ -89,7 +89,7 @@ public sealed class FlagTests
         Assert.Equal(7, limit.Value);
         Assert.False(user.IsGiven);
         Assert.Contains("\"level\":\"warn\"", log);
-        Assert.Contains("\"msg\":\"unrecognized environment variable\",\"environment-variable\":\"TOOL_ODD=1\"}", log);
+        Assert.Contains("\"msg\":\"unrecognized environment variable\",\"environment-variable\":\"TOOL_ODD=***\"}", log);
         Assert.DoesNotContain("OTHER", log.Replace("TOOL_READ_ELSEWHERE", "", StringComparison.Ordinal));
         Assert.DoesNotContain("TOOL_READ_ELSEWHERE", log);
     }

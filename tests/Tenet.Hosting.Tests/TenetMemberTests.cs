@@ -73,7 +73,7 @@ public sealed class TenetMemberTests : IDisposable
         Assert.Contains("go tool pprof cannot read it", await GetAsync(member.Urls[0], "/debug/pprof/"));
         Assert.Contains("threads of the pool: ", await GetAsync(member.Urls[0], "/debug/pprof/goroutine?debug=1"));
         Assert.Contains("generation 2: ", await GetAsync(member.Urls[0], "/debug/pprof/heap"));
-        Assert.Contains(Environment.GetCommandLineArgs()[0], await GetAsync(member.Urls[0], "/debug/pprof/cmdline"));
+        Assert.Equal(AppDomain.CurrentDomain.FriendlyName, await GetAsync(member.Urls[0], "/debug/pprof/cmdline"));
         using HttpResponseMessage profile = await _http.GetAsync(new Uri(member.Urls[0] + "/debug/pprof/profile?seconds=5"));
         Assert.Equal(HttpStatusCode.NotImplemented, profile.StatusCode);
         Assert.Contains($"dotnet-trace collect --profile dotnet-sampled-thread-time -p {Environment.ProcessId}", await profile.Content.ReadAsStringAsync());

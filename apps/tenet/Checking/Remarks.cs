@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using Tenet.CommandLine;
 
 namespace Tenet.App.Checking;
 
-/// <summary>What the check says about one file: a line for each remark, without secrets.</summary>
-internal sealed partial class Remarks(string path)
+/// <summary>What the check says about one file: a line for each remark.</summary>
+internal sealed class Remarks(string path)
 {
     private readonly List<(string Level, string Text)> _all = [];
 
@@ -30,18 +29,6 @@ internal sealed partial class Remarks(string path)
     private string Line(string level, string text)
     {
         string place = text.StartsWith(path + ",", StringComparison.Ordinal) ? "" : path + ": ";
-        return $"{level}: {TerminalText.Safe((place + Secrets().Replace(text.ReplaceLineEndings(" "), "***")).ReplaceLineEndings(" "))}";
+        return $"{level}: {TerminalText.Safe((place + text).ReplaceLineEndings(" "))}";
     }
-
-    /// <summary>
-    /// Where the server's errors can quote a secret: the user and the query of a URL, what follows the name of a wrong or misplaced flag, and a
-    /// password that YAML takes for a tag or an alias.
-    /// </summary>
-    [GeneratedRegex("""
-        (?<=://)\S*(?=@) | (?<=://[^\s?]*\?)[^\s"]+
-        | (?<=bad\ flag\ syntax:\ [-\w]*[=\s]).* | (?<=not\ defined:\ [-\w.]+[\s:])(?!\(did).*
-        | (?<=(?i:password|token|secret)[=:])[^\s"][^"]* | (?<=invalid\ (boolean\ )?value\ "[^"\s]*\s)[^"]+
-        | (?<=the\ tag\ )\S+ | (?<=unknown\ anchor\ )\S+
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
-    private static partial Regex Secrets();
 }

@@ -89,12 +89,12 @@ internal sealed class ConfigurationFile
             return;
         string hint = Hint(prefix, name, keys);
         if (!entry.Value.IsNull)
-            throw Wrong(entry.Key, $"unknown key \"{prefix}{name}\"{hint}");
+            throw Wrong(entry.Key, $"unknown key \"{prefix}{ShownSettings.Name(name)}\"{hint}");
         Note(entry, prefix, hint);
     }
 
     private void Note(YamlEntry entry, string prefix, string hint) =>
-        _values.Notes.Add($"{_path}, line {entry.Key.Line}: {prefix}{entry.Key.Value} has no effect{hint}");
+        _values.Notes.Add($"{_path}, line {entry.Key.Line}: {prefix}{ShownSettings.Name(entry.Key.Value)} has no effect{hint}");
 
     /// <summary>Continues after an error.</summary>
     private void Try(Flag? flag, Action read)
@@ -124,7 +124,7 @@ internal sealed class ConfigurationFile
         if (key.Flag is null)
         {
             if (key.HarmlessValues is { Length: > 0 } harmless && !harmless.Contains(value ?? ""))
-                throw Wrong(node, $"{name}: {value} is not supported");
+                throw Wrong(node, $"{name} is not supported with this value");
             return;
         }
 
@@ -136,8 +136,8 @@ internal sealed class ConfigurationFile
         throw key.Flag.Kind switch
         {
             FlagKind.Urls => new FlagsRefusedException($"unexpected error setting up {name}: {problem}") { GoesToStandardError = true },
-            FlagKind.Choice when name == "initial-cluster-state" => new FlagsRefusedException($"unexpected clusterState \"{value}\""),
-            _ => Wrong(node, $"invalid value \"{value}\" for {name}: {problem}"),
+            FlagKind.Choice when name == "initial-cluster-state" => new FlagsRefusedException($"unexpected clusterState \"{ShownSettings.Refused(value)}\""),
+            _ => Wrong(node, $"invalid value \"{ShownSettings.Refused(value)}\" for {name}: {problem}"),
         };
     }
 

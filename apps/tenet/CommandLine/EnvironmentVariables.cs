@@ -1,5 +1,4 @@
 using Tenet.Foundation.Logging;
-using Tenet.Hosting;
 using Tenet.Hosting.Settings;
 
 namespace Tenet.App.CommandLine;
@@ -20,7 +19,7 @@ internal static class EnvironmentVariables
     {
         // Container images set this variable to the version of the program.
         if (environment.TryGetValue(Version, out string? version) && version.Length > 0)
-            log.Warn("cannot set special environment variable", new("key", Version), new("value", version));
+            log.Warn("cannot set special environment variable", new("key", Version), new("value", ShownSettings.Refused(version)));
         List<string> conflicts = [];
         HashSet<string> onCommandLine = [.. FlagTable.All.Where(flag => values.IsGiven(flag.Name)).Select(static flag => flag.Name)];
         // A flag's own variable comes after that of an older name, and overrides it.
@@ -36,16 +35,16 @@ internal static class EnvironmentVariables
 
             if (values.Set(flag, value) is { } problem)
             {
-                values.Refuse(flag, new FlagsRefusedException($"invalid value \"{value}\" for {flag.Variable}: {problem}"));
+                values.Refuse(flag, new FlagsRefusedException($"invalid value \"{ShownSettings.Refused(value)}\" for {flag.Variable}: {problem}"));
                 continue;
             }
 
-            log.Info("recognized and used environment variable", new("variable-name", flag.Variable), new("variable-value", SecretFlags.Hide(flag.Name, value)));
+            log.Info("recognized and used environment variable", new("variable-name", flag.Variable), new("variable-value", ShownSettings.Value(flag.Name, value)));
         }
 
         ImageDefaults.Apply(environment, values, hasFlags: onCommandLine.Count > 0, log);
         foreach (string name in environment.Keys.Where(IsUnknown).Order(StringComparer.Ordinal))
-            log.Warn("unrecognized environment variable", new LogField("environment-variable", $"{name}={environment[name]}"));
+            log.Warn("unrecognized environment variable", new LogField("environment-variable", $"{name}={ShownSettings.Hidden}"));
         if (conflicts.Count == 0)
             return null;
         // It is unclear which of the two is meant, and etcd refuses this as well.

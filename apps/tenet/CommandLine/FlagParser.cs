@@ -31,7 +31,7 @@ internal static class FlagParser
             string name = argument[dashes..];
             if (name[0] is '-' or '=')
             {
-                problems.Add($"bad flag syntax: {argument}");
+                problems.Add($"bad flag syntax: {ShownSettings.Name(argument)}");
                 continue;
             }
 
@@ -45,7 +45,7 @@ internal static class FlagParser
             {
                 string? nearest = NearestName.Find(name, FlagTable.All.Where(known => known.AliasOf is null && known.Gate is null && known.Standing != FlagStanding.Retired)
                     .Select(known => known.Name));
-                problems.Add($"flag provided but not defined: -{name}{(nearest is null ? "" : $"\n(did you mean --{nearest}?)")}");
+                problems.Add($"flag provided but not defined: -{ShownSettings.Name(name)}{(nearest is null ? "" : $"\n(did you mean --{nearest}?)")}");
                 // The next argument is probably the value of the unknown flag.
                 if (value is null && next < arguments.Count && !arguments[next].StartsWith('-'))
                     next++;
@@ -59,9 +59,12 @@ internal static class FlagParser
             if (value is null)
                 problems.Add($"flag needs an argument: -{name}");
             else if (values.Set(flag, value) is { } problem)
-                problems.Add($"invalid {(flag.Kind == FlagKind.Switch ? "boolean " : "")}value \"{value}\" for {(flag.Kind == FlagKind.Switch ? "" : "flag ")}-{name}: {problem}");
+                problems.Add(Invalid(flag, name, ShownSettings.Refused(value), problem));
         }
 
         return problems.Count > 0 ? new(string.Join('\n', problems), []) : new(null, [.. arguments.Skip(next)]);
     }
+
+    private static string Invalid(Flag flag, string name, string value, string problem) =>
+        flag.Kind == FlagKind.Switch ? $"invalid boolean value \"{value}\" for -{name}: {problem}" : $"invalid value \"{value}\" for flag -{name}: {problem}";
 }

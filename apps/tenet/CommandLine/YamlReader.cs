@@ -55,7 +55,7 @@ internal sealed class YamlReader
     private YamlNode ReadNode()
     {
         if (_parser.TryConsume<AnchorAlias>(out AnchorAlias? alias))
-            return _anchors.GetValueOrDefault(alias.Value.Value) ?? throw new YamlException(alias.Start, alias.End, $"unknown anchor '{alias.Value.Value}' referenced");
+            return _anchors.GetValueOrDefault(alias.Value.Value) ?? throw new YamlException(alias.Start, alias.End, "unknown anchor referenced; a text that begins with * needs quotes");
         NodeEvent begin = _parser.Consume<NodeEvent>();
         if (++_depth > DeepestNesting)
             throw new YamlException(begin.Start, begin.End, "lists and maps are nested too deeply");
@@ -112,7 +112,7 @@ internal sealed class YamlReader
         {
             "!" or StandardTags + "str" => false,
             StandardTags + "int" or StandardTags + "float" or StandardTags + "bool" or StandardTags + "null" => true,
-            _ => throw new YamlException(scalar.Start, scalar.End, $"the tag {tag} is not supported; a text that begins with ! needs quotes"),
+            _ => throw new YamlException(scalar.Start, scalar.End, "the tag is not supported; a text that begins with ! needs quotes"),
         };
     }
 }

@@ -6,12 +6,14 @@ using Tenet.Foundation.Logging;
 using Tenet.Client.Discovery;
 using Tenet.Proxy.Forwarding;
 using Tenet.Transport.Tls;
+using ShownSettings = Tenet.Hosting.Settings.ShownSettings;
 
 namespace Tenet.App.Proxies;
 
 /// <summary><c>gateway start</c>: forwards TCP connections to etcd servers.</summary>
 internal sealed class GatewayCommand
 {
+    private readonly FlagSet _flags;
     private readonly Flag<string> _listenAddr;
     private readonly Flag<string> _discoverySrv;
     private readonly Flag<string> _discoverySrvName;
@@ -22,6 +24,7 @@ internal sealed class GatewayCommand
 
     private GatewayCommand(FlagSet flags)
     {
+        _flags = flags;
         _listenAddr = flags.Text("listen-addr", "127.0.0.1:23790", "address (host:port) to listen on for clients");
         _discoverySrv = flags.Text("discovery-srv", "", "DNS domain whose SRV records list the etcd endpoints");
         _discoverySrvName = flags.Text("discovery-srv-name", "", "suffix of the SRV service names: with x, _etcd-client-x is looked up instead of _etcd-client");
@@ -47,7 +50,7 @@ internal sealed class GatewayCommand
     private async Task<int> RunAsync(Invocation invocation)
     {
         using ProcessLog log = LogSettings.Default.Open(TimeProvider.System);
-        log.Info("Running: ", new LogField("args", (string[])["tenet", .. Environment.GetCommandLineArgs()[1..]]));
+        log.Info("Running: ", new LogField("args", (string[])["tenet", "gateway", "start", .. _flags.All.Where(static flag => flag.IsGiven).Select(Shown)]));
         try
         {
             IReadOnlyList<GatewayEndpoint> servers = await ServersAsync(invocation, log);
@@ -70,6 +73,9 @@ internal sealed class GatewayCommand
         }
     }
 
+    private static string Shown(Flag flag) =>
+        $"--{flag.Name}={ShownSettings.Value(flag.Name, flag is Flag<IReadOnlyList<string>> list ? string.Join(',', list.Value) : flag.ValueText)}";
+
     private async Task<IReadOnlyList<GatewayEndpoint>> ServersAsync(Invocation invocation, ILog log)
     {
         ServerDiscovery discovery = new(SrvRecords.OfSystem(), log);
@@ -84,7 +90,7 @@ internal sealed class GatewayCommand
         string address = Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? url) && url.Authority.Length > 0 ? url.Authority : endpoint;
         return HostAndPort.Parse(address) is { Host.Length: > 0 } parts
             ? new GatewayEndpoint(parts.Host, parts.Port)
-            : throw Refusal(invocation, $"error parsing endpoint \"{address}\"", newLine: false);
+            : throw Refusal(invocation, $"error parsing endpoint \"{ShownSettings.Refused(address)}\"", newLine: false);
     }
 
     private async Task<IPEndPoint> ListenAddressAsync(Invocation invocation)

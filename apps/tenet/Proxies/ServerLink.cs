@@ -179,7 +179,7 @@ internal sealed class ServerLink
             string address = (isSecure ? endpoint["https://".Length..] : isPlain ? endpoint["http://".Length..] : endpoint).TrimEnd('/');
             return HostAndPort.Parse(address) is { Host.Length: > 0 } parts
                 ? new Server(isSecure || (!isPlain && secureIfUnsaid), parts.Host, parts.Port, "")
-                : throw new ArgumentException($"endpoint \"{endpoint}\" is not host:port, with or without a scheme");
+                : throw new ArgumentException($"endpoint \"{Hosting.Settings.ShownSettings.Refused(endpoint)}\" is not host:port, with or without a scheme");
         }
     }
 }

@@ -6,6 +6,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Output;
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Findings;
 
 namespace Tenet.Ctl.Connection;
 
@@ -91,7 +92,7 @@ internal sealed class Session : IAsyncDisposable
         if (flags.Debug.Value)
         {
             foreach (Flag flag in flags.All.All.Where(flag => flag != flags.Context).OrderBy(static flag => flag.Name, StringComparer.Ordinal))
-                console.Error.Line($"{EnvironmentFlags.Variable("ETCDCTL", flag.Name)}={flag.ValueText}");
+                console.Error.Line($"{EnvironmentFlags.Variable("ETCDCTL", flag.Name)}={Shown(flags, flag)}");
             if (flags.UsedContext is { } context)
                 console.Error.Line($"{ContextChoice.Variable}={context}");
         }
@@ -101,6 +102,15 @@ internal sealed class Session : IAsyncDisposable
         UserFlags user = UserFlags.Of(flags, console);
         return new(flags, invocation, Options(flags, isForOneMember ? endpoints : [.. endpoints, .. flags.OtherEndpoints], tls, user)) { Endpoints = endpoints };
     }
+
+    /// <summary>Free text is hidden unless it is listed here, so a new flag leaks nothing.</summary>
+    private static string Shown(GlobalFlags flags, Flag flag) => flag switch
+    {
+        _ when flag == flags.Endpoints => $"[{string.Join(',', flags.Endpoints.Value.Select(Phrases.WithoutUrlSecrets))}]",
+        _ when flag == flags.User => flag.ValueText.Split(':')[0],
+        Flag<string> { Name: not ("cacert" or "cert" or "key" or "write-out" or "discovery-srv" or "discovery-srv-name"), Value.Length: > 0 } => "***",
+        _ => flag.ValueText,
+    };
 
     /// <summary>Gets the same session for a single endpoint. As with <see cref="ClientInvoker.AtListed"/>, a login does not lose its TLS there.</summary>
     public Session At(string endpoint, Invocation invocation) => new(_flags, invocation, WithEndpoints([endpoint])) { Endpoints = [endpoint] };

@@ -50,7 +50,7 @@ public static class EnvironmentFlags
             }
 
             if (variable.StartsWith(prefix + "_", StringComparison.Ordinal))
-                warnings.Write("warn", "unrecognized environment variable", ("environment-variable", $"{variable}={entry.Value}"));
+                warnings.Write("warn", "unrecognized environment variable", ("environment-variable", $"{variable}=***"));
         }
     }
 }

@@ -5,6 +5,7 @@ using Tenet.Client.Calls.Methods;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Findings;
 using Tenet.Server.Bootstrap;
 using Tenet.Transport.Tls;
 
@@ -94,7 +95,7 @@ internal sealed class EtcdDiscoveryClient : IDiscoveryClient, IDisposable
             {
                 // The token may have expired; the next attempt requests a new one.
                 _token = null;
-                last = new IOException($"{url}: {failure.Message}", failure);
+                last = new IOException(Phrases.WithoutUrlSecrets($"{url}: {failure.Message}"), failure);
             }
         }
 

@@ -41,7 +41,7 @@ internal static class FeatureGates
                 ?? throw new FlagsRefusedException($"invalid value of {pair[0]}={pair[1]}, err: strconv.ParseBool: parsing \"{pair[1]}\": invalid syntax");
         }
 
-        foreach (Flag old in FlagTable.All.Where(flag => flag.Gate is not null && flags.IsGiven(flag.Name)).OrderBy(flag => flag.Name, StringComparer.Ordinal))
+        foreach (Flag old in FlagTable.All.Where(flag => flag.Gate is not null && flags.OldNames.Contains(flag)).OrderBy(flag => flag.Name, StringComparer.Ordinal))
         {
             bool wanted = flags.Switch(old.Name);
             if (given.TryGetValue(old.Gate!, out bool said) && said != wanted)

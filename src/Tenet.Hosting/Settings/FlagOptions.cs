@@ -44,12 +44,12 @@ internal static class FlagOptions
             DiscoveryUser = flags.Text("discovery-user"),
             DiscoveryPassword = flags.Text("discovery-password"),
             DiscoveryDialTimeout = flags.Duration("discovery-dial-timeout"),
-            ListenPeerUrls = flags.Urls("listen-peer-urls"),
+            ListenPeerUrls = Listened(flags, "listen-peer-urls"),
             PeerReadTimeout = AtLeast(ShortestPeerTimeout, flags.Duration("raft-read-timeout")),
             PeerWriteTimeout = AtLeast(ShortestPeerTimeout, flags.Duration("raft-write-timeout")),
-            ListenClientUrls = flags.Urls("listen-client-urls"),
-            ListenClientHttpUrls = flags.Urls("listen-client-http-urls"),
-            ListenMetricsUrls = flags.Urls("listen-metrics-urls"),
+            ListenClientUrls = Listened(flags, "listen-client-urls"),
+            ListenClientHttpUrls = Listened(flags, "listen-client-http-urls"),
+            ListenMetricsUrls = Listened(flags, "listen-metrics-urls"),
             ClientTls = TlsFlags.Clients(flags),
             PeerTls = TlsFlags.Peers(flags),
             ClientAutoTls = flags.Switch("auto-tls"),
@@ -170,7 +170,7 @@ internal static class FlagOptions
         }
         catch (FormatException problem)
         {
-            throw new FlagsRefusedException($"error setting up initial cluster: {problem.Message}");
+            throw new FlagsRefusedException($"error setting up initial cluster: {ShownSettings.Reason(problem.Message, text)}");
         }
     }
 
@@ -207,6 +207,9 @@ internal static class FlagOptions
             ? options with { AutoCompaction = AutoCompactionMode.Periodic, AutoCompactionPeriod = period }
             : options with { AutoCompaction = AutoCompactionMode.Revision, AutoCompactionRevisions = revisions };
     }
+
+    /// <summary>A listener has no use for a query, and its URL goes into logs and errors.</summary>
+    private static List<EtcdUrl> Listened(FlagValues flags, string name) => [.. flags.Urls(name).Select(static url => url.IsSocketFile ? url : url with { Text = url.Text.Split('?', '#')[0] })];
 
     private static List<string> Texts(IReadOnlyList<EtcdUrl> urls) => [.. urls.Select(url => url.Text)];
 

@@ -65,7 +65,7 @@ internal sealed class FlagValues
             _given[flag.AliasOf ?? flag.Name] = flag.Kind == FlagKind.Urls && value.Length == 0 ? flag.Default : value;
         }
 
-        return problem;
+        return problem is null ? null : ShownSettings.Reason(problem, value);
     }
 
     public string Text(string name) => _given.GetValueOrDefault(name) ?? Default(name);

@@ -7,7 +7,7 @@ internal sealed class FlagsRefusedException(string message) : Exception(message)
     public bool GoesToStandardError { get; init; }
 
     /// <summary>The flag that is wrong, for a message that names none.</summary>
-    public string? About { get; set; }
+    public string? About { get; init; }
 
     /// <summary>The message for a .NET host, where etcd's text does not fit. Flags in it are replaced by the names of settings.</summary>
     public string? InHost { get; init; }

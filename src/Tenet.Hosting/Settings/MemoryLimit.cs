@@ -13,7 +13,7 @@ internal static class MemoryLimit
         text = text.Trim();
         if (text is "" or "0")
             return 0;
-        long bytes = ByteSizes.Parse(text) ?? throw new FlagsRefusedException($"--memory-limit \"{text}\" is no size: give bytes, or a number with a unit, such as 512MiB or 2G");
+        long bytes = ByteSizes.Parse(text) ?? throw new FlagsRefusedException($"--memory-limit \"{ShownSettings.Refused(text)}\" is no size: give bytes, or a number with a unit, such as 512MiB or 2G");
         return bytes >= MemoryPlan.LimitMin ? bytes : throw new FlagsRefusedException($"--memory-limit \"{text}\" is too small: a member needs at least 64MiB");
     }
 }

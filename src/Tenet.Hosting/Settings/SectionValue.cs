@@ -89,7 +89,7 @@ internal sealed partial record SectionValue(Flag Flag, string[] Items)
     {
         true => "true",
         false => "false",
-        null => throw new FormatException($"\"{text}\" is neither true nor false"),
+        null => throw new FormatException($"\"{ShownSettings.Refused(text)}\" is neither true nor false"),
     };
 
     private static string Number(Flag flag, string text)
@@ -98,7 +98,7 @@ internal sealed partial record SectionValue(Flag Flag, string[] Items)
         // In .NET a leading zero does not make a number octal.
         string plain = long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? number.ToString(CultureInfo.InvariantCulture) : text;
         return GoNumber.Whole(plain, least, most, out _)?.ToString(CultureInfo.InvariantCulture)
-            ?? throw new FormatException($"\"{text}\" is not a whole number from {least} to {most}");
+            ?? throw new FormatException($"\"{ShownSettings.Refused(text)}\" is not a whole number from {least} to {most}");
     }
 
     private static bool IsBareNumber(string text) => ulong.TryParse(text, CultureInfo.InvariantCulture, out _);
@@ -106,7 +106,7 @@ internal sealed partial record SectionValue(Flag Flag, string[] Items)
     private static string Count(TimeSpan unit, string text)
     {
         decimal count = IsBareNumber(text) ? decimal.Parse(text, CultureInfo.InvariantCulture) : (decimal)Time(text).Ticks / unit.Ticks;
-        return count is >= 0 and <= uint.MaxValue ? count.ToString(CultureInfo.InvariantCulture) : throw new FormatException($"\"{text}\" is negative or too long");
+        return count is >= 0 and <= uint.MaxValue ? count.ToString(CultureInfo.InvariantCulture) : throw new FormatException($"\"{ShownSettings.Refused(text)}\" is negative or too long");
     }
 
     /// <summary>Refuses a bare number: .NET would take it for days, and etcd's configuration file for nanoseconds.</summary>
@@ -115,7 +115,7 @@ internal sealed partial record SectionValue(Flag Flag, string[] Items)
         if (DurationText.TryParse(text, out TimeSpan time, out _))
             return time;
         if (!text.Contains(':') || !TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out time))
-            throw new FormatException($"\"{text}\" is not a time with a unit, such as 10s or 00:00:10");
+            throw new FormatException($"\"{ShownSettings.Refused(text)}\" is not a time with a unit, such as 10s or 00:00:10");
         if (time.Days > 0 && HoursMinutesSeconds().IsMatch(text))
             throw new FormatException($"\"{text}\" means {time.Days} days in .NET; write {time.Days}h for hours, or {time:c} for days");
         return Math.Abs(time.Days) <= DaysMax ? time : throw new FormatException($"\"{text}\" is longer than {DaysMax} days");

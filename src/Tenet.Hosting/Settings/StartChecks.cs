@@ -50,8 +50,12 @@ internal static class StartChecks
             }
             catch (FlagsRefusedException refused)
             {
-                refused.About ??= check.About;
-                refusals.Add(refused);
+                refusals.Add(new(ShownSettings.Message(refused.Message, flags))
+                {
+                    About = refused.About ?? check.About,
+                    InHost = refused.InHost,
+                    GoesToStandardError = refused.GoesToStandardError,
+                });
             }
         }
 

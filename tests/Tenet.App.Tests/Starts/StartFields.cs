@@ -31,6 +31,8 @@ internal static class StartFields
         return fields;
     }
 
+    public static string Text(string value) => JsonSerializer.Serialize(value, Json);
+
     /// <summary>The settings that are others than the defaults, as an answer of the table.</summary>
     public static string Answer(IReadOnlyDictionary<string, string> fields, IReadOnlyDictionary<string, string>? defaults) =>
         StartCase.Starts + "{"

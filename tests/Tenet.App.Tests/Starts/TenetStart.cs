@@ -33,7 +33,11 @@ internal static class TenetStart
                 return (StartCase.StartsQuietly, null);
             SettingsLine line = new();
             StartLines.Announce(options, OsFileSystem.Instance, null, line);
-            return ("", StartFields.Of(line.Text));
+            SortedDictionary<string, string> fields = StartFields.Of(line.Text);
+            // etcd logs this value, and Tenet hides it.
+            if (fields["initial-cluster-token"] == StartFields.Text(ShownSettings.Hidden))
+                fields["initial-cluster-token"] = StartFields.Text(options.Member.InitialClusterToken);
+            return ("", fields);
         }
         catch (FlagsRefusedException)
         {
