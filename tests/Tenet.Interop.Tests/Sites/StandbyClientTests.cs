@@ -28,7 +28,7 @@ public sealed class StandbyClientTests : IAsyncLifetime
     public async Task Clients_that_are_given_a_standby_go_on_to_a_voter()
     {
         await SetUpAsync(voters: 1);
-        string released = Path.Combine((await Host.ReleasedMemberAsync(SourceTree.LastRelease)).Beside(".."), "tenetctl/tenetctl.dll");
+        string released = Path.Combine((await Host.ReleasedMemberAsync("9f33e778")).Beside(".."), "tenetctl/tenetctl.dll");
         ServerBinary[] clients = [ServerBinary.Native("etcdctl", Binaries.Etcdctl), Binaries.Built("tenetctl"), ServerBinary.Dotnet("released", released)];
         string[] flags = [$"--endpoints={_standby.Url},{First.Url}", "--cacert", First["pki/ca.crt"], "--cert", First["pki/root.crt"], "--key", First["pki/root.key"]];
         foreach (ServerBinary client in clients.SelectMany(static client => Enumerable.Repeat(client, 5)))
