@@ -45,7 +45,7 @@ public sealed partial class SecretTests : IAsyncLifetime
         await user.WorksAsync(_second);
 
         ClientTls tls = new(user.Certificate, user.Key, _second["pki/ca.crt"], "localhost");
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, SslOptions = tls.Options });
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AutomaticDecompression = DecompressionMethods.All, SslOptions = tls.Options });
         string pages = await ReadRoutesAsync(http, _second.Url, $"https://127.0.0.1:{_second.Port + 1}");
         ToolResult status = await _second.TryControlAsync("status", "--debug", "--bundle", _second["bundle"]);
         string bundle = await File.ReadAllTextAsync(_second["bundle"]);
@@ -100,7 +100,7 @@ public sealed partial class SecretTests : IAsyncLifetime
         ToolResult login = await _first.TryControlAsync("--endpoints", endpoint, "--debug", $"--user=me:{Secret}", $"--auth-jwt-token={Secret}", "get", "a");
         ToolResult refused = await _first.RunAsync("tenet", "grpc-proxy", "start", $"--endpoints={endpoint}");
         ToolResult check = await _first.RunAsync("tenet", "check-settings", $"/proc/{server.Id}");
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AutomaticDecompression = DecompressionMethods.All });
         string pages = await ReadRoutesAsync(http, $"http://{gateway}", peer, $"http://{proxy}");
 
         Assert.Contains("initial-cluster-token=***", await File.ReadAllTextAsync(_first["bundle"]));
