@@ -88,7 +88,7 @@ long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .
 # The released tenetctl gives its first renewal five seconds, and spends them in the JIT compiler on a busy machine.
 long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh alone=yes
 long life            300s  command='tests/life/run.sh 7 10 18 19' needs=native reads='tests/life tests/gray/lab.py' alone=yes
-long life-upgrade    300s  command='tests/life/run.sh upgrade-files upgrade-mixed' needs=native reads='tests/life tests/gray/lab.py eng/get-released.sh' alone=yes
+long life-upgrade    300s  command='tests/life/run.sh upgrade-files upgrade-mixed upgrade-back' needs=native reads='tests/life tests/gray/lab.py eng/get-released.sh' alone=yes
 long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
 long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.
 long interop-long    280s  project=Interop needs='native etcd clients'

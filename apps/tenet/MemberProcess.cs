@@ -16,6 +16,9 @@ internal static class MemberProcess
     private const int Done = 0;
     private const int Failed = 1;
 
+    /// <summary>The unit does not restart after this code. A clone that tried every few seconds would get in when its original restarts.</summary>
+    private const int StaysDown = 78;
+
     /// <summary>The time in which a member that has failed may close its listeners, and flush its audit log and traces.</summary>
     private const uint CleanUpSecondsMax = 30;
 
@@ -39,7 +42,7 @@ internal static class MemberProcess
         if (verdict.Standing != Standing.Removed)
         {
             log.Fatal(verdict.Reason, data);
-            return Failed;
+            return verdict.Standing == Standing.Refused && Environment.GetEnvironmentVariable(ReadyNotification.SocketVariable) is not null ? StaysDown : Failed;
         }
 
         log.Warn(verdict.Reason, data);

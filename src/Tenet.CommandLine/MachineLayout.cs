@@ -23,7 +23,7 @@ internal static class MachineLayout
     public const string Lock = "lock";
     public const string Superseded = "superseded";
     public const string Removed = "removed";
-    public const string Clone = "clone";
+    public const string Beside = "beside";
     public const string Peers = "peers";
     public const string Ca = "ca.crt";
     public const string MemberKey = "member.key";
@@ -31,6 +31,9 @@ internal static class MachineLayout
     public const string ServerCertificate = "server.crt";
     public const string RootKey = "root.key";
     public const string RootCertificate = "root.crt";
+
+    /// <summary>Only an older version writes and obeys it.</summary>
+    public const string Clone = "clone";
 
     /// <summary>The client URLs of this machine, and then those of the voters, one on each line.</summary>
     public const string Endpoints = "endpoints";

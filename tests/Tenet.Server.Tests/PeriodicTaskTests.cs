@@ -130,6 +130,8 @@ public sealed class PeriodicTaskTests
 
         public Task Compared => Task.CompletedTask;
 
+        public bool HasReplaced(ulong cluster) => false;
+
         public Task<ClusterPlan> ReadAsync(CancellationToken cancellation) =>
             Failure is null ? Task.FromResult(new ClusterPlan([new("n1", TestMember.Options.AdvertisePeerUrls[0])])) : throw Failure;
 

@@ -2,6 +2,7 @@
 import contextlib
 import ctypes
 import datetime
+import hashlib
 import itertools
 import os
 import pathlib
@@ -28,6 +29,11 @@ def stamp():
 
 def say(text):
     print(stamp(), text)
+
+
+def tree(directory):
+    """All names below a directory, with the modes and contents."""
+    return {path: (path.lstat().st_mode, path.is_file() and hashlib.sha256(path.read_bytes()).digest()) for path in directory.rglob("*")}
 
 
 def eventually(what, test, seconds=WAIT_SECONDS):
@@ -87,11 +93,11 @@ class Machine:
     def sh(self, script):
         subprocess.run([*self.enter, "sh", "-ec", script], check=True)
 
-    def renumber(self, number=None, mac=None):
-        """The MAC address follows unless it is given, so no neighbour has a stale one."""
+    def renumber(self, number=None):
+        """The MAC address follows, so no neighbour has a stale one."""
         self.number = number or next(self.network.numbers)
         self.ip, mask = (f"fd77::{self.number}", "64 nodad") if self.network.ipv6 else (f"10.77.0.{self.number}", "24")
-        self.sh(f"ip addr flush dev eth0 scope global; ip link set eth0 address 02:00:00:00:00:{mac or self.number:02x}; ip addr add dev eth0 {self.ip}/{mask}")
+        self.sh(f"ip addr flush dev eth0 scope global; ip link set eth0 address 02:00:00:00:00:{self.number:02x}; ip addr add dev eth0 {self.ip}/{mask}")
 
     def address(self, port):
         return f"[{self.ip}]:{port}" if self.network.ipv6 else f"{self.ip}:{port}"

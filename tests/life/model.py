@@ -16,12 +16,12 @@ AUDIT_LOG = "audit.log"
 
 @dataclasses.dataclass
 class Fork:
-    """Machines that have production's identity, and are off or cut off. The addresses and witnesses are production's when they parted."""
+    """Machines that have production's CA, and are off or cut off. The addresses are production's when they parted."""
     kind: str
     machines: list
-    is_drill: bool
+    stops: bool
     addresses: set
-    witnesses: set
+    parted_at: float
 
 
 class Cluster:
@@ -41,10 +41,6 @@ class Cluster:
     @property
     def users(self):
         return sorted({files.owner for files in self.valid})
-
-    def witnesses(self):
-        """A machine forgets when it has served at each restore, take-over and join."""
-        return {(self.ids[-1], member, member.token) for member in self.members}
 
     def files_of(self, user):
         return [files for files in self.valid if files.owner == user]

@@ -8,12 +8,14 @@ import signal
 import time
 
 from clients import Application, Files
-from hosts import CLIENT_PORT, DISK, PEER_PORT, Machine, eventually, say
-from lab import ROOT, Failed, attempt, throughout
+from hosts import CLIENT_PORT, DISK, PEER_PORT, Machine, eventually, say, tree
+from lab import PROGRAMS, ROOT, Failed, attempt, throughout
 from model import AUDIT_LOG, Fork
 
 OPERATIONS = []
 VOTERS_MAX = 4
+# Longer than an election takes, also for a leader that first has to notice the loss of its quorum.
+LEADERLESS_SECONDS = 10
 
 
 def operation(weight, when=lambda cluster: True):
@@ -26,6 +28,10 @@ def operation(weight, when=lambda cluster: True):
 def did(kind, detail):
     """run.sh counts these lines."""
     say(f"  + {kind}: {detail}")
+
+
+def outlast_election(since):
+    time.sleep(max(0, since + LEADERLESS_SECONDS - time.time()))
 
 
 class Operator:
@@ -180,6 +186,13 @@ class Operator:
             machine.end(self.dice.choice([signal.SIGTERM, signal.SIGKILL]))
         machine.renumber()
         did("move", f"{machine} to {machine.ip}")
+        others = [voter for voter in self.cluster.voters if voter is not machine and voter.programs == PROGRAMS]
+        if len(others) > 1 and self.chance(0.4):
+            did("boot at a new address, untold", machine)
+            machine.start()
+            self.cluster.expect("status names the command", lambda: f"tenet init --host {machine.ip}`" in others[0].run("tenetctl", "status", "-w", "json")[1])
+            with self.application.paused:
+                machine.end()
         self.set_up(machine, *self.repeated_command(machine), f"--host={machine.ip}")
 
     @operation(1)
@@ -188,13 +201,14 @@ class Operator:
         machine, old = self.dice.choice(self.cluster.members), Machine(self.network)
         number = machine.number
         self.cluster.crash(machine)
+        off_since = time.time()
         old.copy_disk_of(machine)
         self.move(machine)
         self.cluster.check()
         did("boot the old disk of a moved machine", f"{machine} as {old}")
         old.renumber(number)
-        old.start()
-        self.await_verdict([old], "clone", may_serve=True)
+        outlast_election(off_since)
+        self.await_clone(old)
         old.scrap()
 
     @operation(2, lambda cluster: len(cluster.members) > 1)
@@ -218,8 +232,7 @@ class Operator:
             return
         did("clone, with init --host" if claims_move else "clone", f"{original} as {clone} at {clone.ip}")
         clone.copy_disk_of(original)
-        clone.start(*["init", f"--host={clone.ip}"] * claims_move)
-        self.await_verdict([clone], "clone", may_serve=False)
+        self.await_clone(clone, *["init", f"--host={clone.ip}"] * claims_move)
         machine = self.voter()
         self.cluster.expect("status names the clone's address", lambda: re.search(rf"{re.escape(clone.ip)}\b", machine.run("tenetctl", "status")[1]))
         clone.scrap()
@@ -233,8 +246,16 @@ class Operator:
         clone.await_setup()
         self.application.write_elsewhere(clone)
         clone.plug()
-        self.await_verdict([clone], "clone", may_serve=True)
+        self.go_on_beside([clone])
         clone.scrap()
+
+    def await_clone(self, clone, *command):
+        """It is judged anew at each start."""
+        for arguments in command, ():
+            clone.start(*arguments)
+            self.await_stop([clone], may_serve=False)
+            clone.await_exit(1)
+            assert "is a clone of the member" in clone.output, clone.last_words
 
     @operation(1)
     def power_cut(self):
@@ -249,6 +270,49 @@ class Operator:
         for machine in self.shuffled(self.cluster.members):
             machine.end()
             self.set_up(machine, *self.repeated_command(machine), self.cluster.backup_url)
+
+    # Refusals
+
+    def refuse(self, machine, *command):
+        """The machine does not run. Production goes on writing its own part of the archive."""
+        def files():
+            share = self.network.file_server
+            return tree(machine.disk), sorted(path for path in share.glob("*/*") if path.name not in self.cluster.ids), set(share.glob("*/*/*/*.aside"))
+        before = files()
+        code, output = machine.run("tenet", *command)
+        assert code > 0, f"{machine} does not refuse {command}: {output}"
+        after = files()
+        changed = {path for path, _ in before[0].items() ^ after[0].items()}
+        assert before == after, f"the refused {command} has changed {changed or (before[1:], after[1:])}: {output}"
+
+    @operation(4)
+    def refused_commands(self):
+        cluster, state = self.cluster, self.dice.choice(["new", "stopped", "empty"])
+        machine = Machine(self.network) if state == "new" else self.dice.choice(cluster.members)
+        did(f"refused commands on a machine that is {state}", machine)
+        (_, snapshot), token = self.snapshot(), self.token()
+        whole, damaged = pathlib.Path(snapshot.split("=")[1]).read_bytes(), pathlib.Path(ROOT, f"damaged-{next(self.numbers)}.db")
+        damaged.write_bytes(self.dice.choice([whole[:-4096], whole[:12300] + b"XXXX" + whole[12304:]]))
+        keys, wrong_token = cluster.kept_keys(machine), re.sub(r"(?<=tenet1\.)\w+", "0" * 8, token)
+        commands = [["init", f"--snapshot={damaged}", keys], ["init", f"--snapshot={damaged}", "--copy"], ["give-up"],
+                    ["init", "--memory-limit=much"], ["init", "--backup-url=file:///nowhere/archive", "--no-start"]]
+        if state != "stopped" or not machine.is_set_as_standby or machine is cluster.standby:
+            commands += [["take-over"]]
+        if state != "stopped":
+            commands += [["join", wrong_token, "--timeout=1s"]]
+        # The cluster is seen to serve, or the machine has data.
+        if state != "empty" or len(cluster.voters) > 1:
+            commands += [["init", snapshot, keys]] + [["init", "--restore=latest", cluster.backup_url, keys] for _ in range(bool(cluster.archive))]
+        with self.application.paused:
+            machine.end()
+        data = machine.disk / "tenet/data/member"
+        if state == "empty":
+            data.rename(data.with_name("aside"))
+        for command in self.dice.sample(commands, 5):
+            self.refuse(machine, *command)
+        if state == "empty":
+            data.with_name("aside").rename(data)
+        machine.scrap() if state == "new" else machine.start()
 
     # Credentials
 
@@ -358,7 +422,7 @@ class Operator:
         self.set_up(stray, "init", source, self.cluster.kept_keys(stray))
         self.application.require_data(stray, moment)
         self.application.write_elsewhere(stray)
-        self.leave("a drill", [stray], is_drill=True)
+        self.leave("a drill", [stray], stops=False)
 
     # Disasters
 
@@ -397,8 +461,7 @@ class Operator:
     def restore(self):
         cluster, old, first = self.cluster, self.shuffled(self.cluster.members), Machine(self.network)
         from_archive, on_old_addresses = bool(cluster.archive) and self.chance(0.75), self.chance(0.4)
-        # Beside a quorum, only the archive makes a restore more than a drill.
-        how = self.dice.choice(["off"] + ["scattered"] * (len(cluster.voters) > 1) + ["cut off"] * from_archive)
+        how, voters = self.dice.choice(["off", "cut off"] + ["scattered"] * (len(cluster.voters) > 1)), set(cluster.voters)
         did(f"restore from {'the archive' if from_archive else 'a snapshot'} on {'old' if on_old_addresses else 'new'} addresses", f"{first}, with {old} {how}")
         if from_archive:
             moment, source = self.archived(first)
@@ -415,7 +478,8 @@ class Operator:
         for machine in machines[1:]:
             self.admit(machine, "join")
         if old:
-            self.leave(f"machines that were {how} at a restore", old)
+            serves = how == "cut off" and 2 * len(voters & set(old)) > len(voters)
+            self.leave(f"machines that were {how} at a restore", old, stops=from_archive or not serves)
 
     @operation(2, lambda cluster: cluster.archive and not any(voter.is_set_as_standby for voter in cluster.voters))
     def restore_in_place(self):
@@ -452,7 +516,7 @@ class Operator:
         assert promised > lost_at - 15, f"the standby was {lost_at - promised:.0f} s behind"
         self.application.may_lose_after(promised)
         cluster.begin(standby)
-        self.leave(f"machines that were {how} at a take-over", old)
+        self.leave(f"machines that were {how} at a take-over", old, stops=True)
 
     def await_standby(self):
         """It refuses to take over while the main site answers."""
@@ -462,47 +526,66 @@ class Operator:
     @operation(2, lambda cluster: cluster.standby)
     def cloned_take_over(self):
         self.await_standby()
-        self.leave("a clone that has taken over", [self.rehearse("unplugged", self.cluster.standby)], is_drill=True)
+        self.leave("a clone that has taken over", [self.rehearse("unplugged", self.cluster.standby)], stops=False)
 
     @operation(2, lambda cluster: cluster.standby)
     def cloned_take_over_without_standby(self):
-        cluster, standby = self.cluster, self.cluster.standby
+        """For all that production can know, its standby has taken over."""
+        cluster, standby, voters = self.cluster, self.cluster.standby, self.cluster.voters
         self.await_standby()
         cluster.crash(standby)
         cluster.standby = None
         clone = self.rehearse("while that is off", standby)
-        clone.plug()
-        cluster.expect("status reports the second cluster", self.reports_second_cluster)
-        throughout("production goes on", lambda: cluster.require_running() or True, 3)
+        with self.application.paused:
+            clone.plug()
+            for voter in voters:
+                voter.await_exit(1, "superseded")
+            self.overrule(voters)
+        self.go_on_beside([clone])
+        clone.scrap()
         standby.start()
         cluster.standby = standby
-        self.await_verdict([clone], "superseded", may_serve=True)
-        cluster.expect("status forgets it", lambda: not self.reports_second_cluster())
-        clone.scrap()
 
     def rehearse(self, how, standby):
-        """A cloned VM has the standby's IP address until somebody changes it, and a MAC address of its own."""
+        """A cloned VM has the standby's IP address until somebody changes it."""
         clone = Machine(self.network)
-        number = clone.number
         did(f"take-over by a clone of the standby, {how}", clone)
         self.network.cut_off(clone)
         clone.copy_disk_of(standby)
-        if self.chance(0.7):
-            clone.renumber(standby.number, mac=number)
-        # The manual asks for this, or the rehearsal would write into production's archive.
         clone.succeed("tenet", "init", "--backup-url", "", "--no-start")
         clone.succeed("tenet", "take-over", "--no-start")
-        clone.renumber(number)
         self.set_up(clone, "init", f"--host={clone.ip}")
         self.application.write_elsewhere(clone)
         return clone
 
-    def reports_second_cluster(self):
-        return "second-cluster" in self.cluster.voters[0].run("tenetctl", "status", "-w", "json")[1]
+    # Two clusters
 
-    def leave(self, kind, machines, is_drill=False):
-        """They return now, or after other operations."""
-        fork = Fork(kind, machines, is_drill, {member.ip for member in self.cluster.members}, self.cluster.witnesses())
+    @operation(1)
+    def give_up_by_mistake(self):
+        members = self.cluster.members
+        with self.application.paused:
+            self.give_up(members)
+            self.overrule(members)
+
+    def give_up(self, machines):
+        first = self.dice.choice(machines)
+        did("give up", f"{machines} on {first}")
+        first.succeed("tenet", "give-up", "--yes")
+        for machine in machines:
+            machine.await_exit(1, "superseded")
+
+    def overrule(self, machines):
+        first, *others = self.shuffled(machines)
+        did("overrule", f"{machines} on {first}")
+        first.start("overrule")
+        eventually(f"{first} answers its peers", lambda: first.require_running() or "serving peer traffic" in first.output)
+        for machine in others:
+            machine.start()
+        first.await_setup()
+
+    def leave(self, kind, machines, stops):
+        """They return now, or after other operations. `stops` says whether one of the manual's three cases will hold."""
+        fork = Fork(kind, machines, stops, {member.ip for member in self.cluster.members}, time.time())
         self.cluster.forks.append(fork)
         if self.chance():
             self.cluster.check()
@@ -513,40 +596,47 @@ class Operator:
         cluster = self.cluster
         fork = fork or self.dice.choice(cluster.forks)
         cluster.forks.remove(fork)
-        machines, were_off = self.shuffled(fork.machines), not fork.machines[0].runs
-        if fork.is_drill and fork.addresses.isdisjoint(member.ip for member in cluster.members):
+        machines, were_off, is_replaced = self.shuffled(fork.machines), not fork.machines[0].runs, fork.kind.startswith("machines")
+        if not is_replaced and fork.addresses.isdisjoint(member.ip for member in cluster.members):
             say(f"  {machines} and production know no address of each other")
-            machines[0].scrap()
-            return
-        restarts = self.chance(0.3) or were_off
-        did(f"return of {fork.kind}, {'restarted' if restarts else 'running'}", machines)
-        if restarts:
-            cluster.crash(*machines)
-        for machine in machines:
-            machine.plug()
-            if restarts:
-                machine.start()
-        if fork.is_drill:
-            self.await_end_of_drill(fork)
-            return
-        cluster.has_forked_archive |= not were_off
-        self.await_verdict(machines, "superseded", may_serve=not were_off)
-        cluster.former += machines
-
-    def await_end_of_drill(self, fork):
-        cluster, (stray,) = self.cluster, fork.machines
-        # Without a member that served during the drill, the manual promises only a finding.
-        has_witness = not fork.witnesses.isdisjoint(cluster.witnesses())
-        if not has_witness:
-            throughout("production goes on", lambda: cluster.require_running() or True, 15)
-        if has_witness or not stray.runs:
-            self.await_verdict([stray], "superseded", may_serve=True)
+        elif fork.stops:
+            self.return_and_stop(fork, machines, were_off)
         else:
-            did("undecided, because no witness of the drill is left", stray)
-            cluster.expect("status reports the second cluster", self.reports_second_cluster)
-        stray.scrap()
+            did(f"return of {fork.kind}, which go on", machines)
+            for machine in machines:
+                machine.plug()
+            self.go_on_beside(machines)
+        if is_replaced:
+            cluster.has_forked_archive |= not were_off
+            cluster.former += machines
+        else:
+            machines[0].scrap()
 
-    def await_verdict(self, machines, verdict, may_serve):
+    def return_and_stop(self, fork, machines, were_off):
+        # Scattered machines that return together may elect a leader before they hear anything. Then only a take-over or the archive stops them.
+        restarts, one_by_one = self.chance(0.3) or were_off, self.chance() or fork.kind.endswith("scattered at a restore")
+        did(f"return of {fork.kind}, {'restarted' if restarts else 'running'}{', one by one' * one_by_one}", machines)
+        if restarts:
+            self.cluster.crash(*machines)
+        if not fork.kind.endswith("take-over"):
+            outlast_election(fork.parted_at)
+        for group in [[machine] for machine in machines] if one_by_one else [machines]:
+            for machine in group:
+                machine.plug()
+                if restarts:
+                    machine.start()
+            self.await_stop(group, may_serve=not were_off and len(group) == len(machines))
+
+        # The verdict is stored, so it holds without production too.
+        self.network.cut_off(*machines)
+        for machine in machines:
+            machine.await_exit(1, "superseded")
+            machine.start()
+        for machine in machines:
+            machine.await_exit(1, "superseded")
+            machine.plug()
+
+    def await_stop(self, machines, may_serve):
         def have_stopped():
             running = [machine for machine in machines if machine.runs]
             for machine in [] if may_serve else running:
@@ -554,11 +644,26 @@ class Operator:
             return not running
         self.cluster.expect(f"{machines} stop", have_stopped, seconds=30)
 
-        # The verdict is stored, so it holds without production too.
-        self.network.cut_off(*machines)
-        for machine in machines:
-            machine.await_exit(1, verdict)
-            machine.start()
-        for machine in machines:
-            machine.await_exit(1, verdict)
-            machine.plug()
+    def go_on_beside(self, others):
+        """Neither cluster stops, also after both were off for long. Then the operator does what the finding says."""
+        cluster = self.cluster
+
+        def is_reported(machines):
+            return any("second-cluster" in machine.run("tenetctl", "status", "-w", "json")[1] for machine in machines if machine.runs)
+
+        def all_run():
+            return all(machine.require_running() is None for machine in cluster.members + others)
+
+        # A cluster that has retired the other's CA cannot verify it.
+        cluster.expect("status reports the second cluster", is_reported, [cluster.voters[0], others[0]])
+        throughout("both clusters go on", all_run, 5)
+        if self.chance():
+            did("power cut of two clusters", cluster.members + others)
+            cluster.crash(*cluster.members, *others)
+            outlast_election(time.time())
+            for machine in self.shuffled(cluster.members + others):
+                machine.start()
+            cluster.check()
+            throughout("both clusters go on", all_run, 3)
+        self.give_up(others)
+        cluster.expect("status forgets it", lambda: not is_reported(cluster.voters[:1]))

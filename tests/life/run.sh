@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs lives of a cluster with the programs in TENET_PROGRAMS. Needs root. Each argument is a seed, a range such as 1-20, upgrade-files or upgrade-mixed.
+# Runs lives of a cluster with the programs in TENET_PROGRAMS. Needs root. Each argument is a seed, a range such as 1-20, upgrade-files, upgrade-mixed or upgrade-back.
 # LIFE_STEPS is the length of a life, and LIFE_AT_ONCE says how many run side by side. TENET_CLUSTER_LOGS keeps the logs of those that pass too.
 set -euo pipefail
 here=$(realpath "$(dirname "$0")")
@@ -10,17 +10,20 @@ for argument in "${@:-1-20}"; do
     # The last release that cannot revoke a certificate.
     LIFE_RELEASED=$("$here/../../eng/get-released.sh" 9f33e778)
     lives+=("$argument")
+  elif [[ $argument == upgrade-back ]]; then
+    LIFE_WITH_VERDICTS=${LIFE_WITH_VERDICTS:-$("$here/../../eng/get-released.sh" 5eb17f80)}
+    lives+=("$argument")
   elif [[ $argument =~ ^[0-9]+(-[0-9]+)?$ ]] && ((${argument%-*} <= ${argument#*-})); then
     mapfile -t -O "${#lives[@]}" lives < <(seq "${argument%-*}" "${argument#*-}")
   else
-    echo "$argument is unknown: give a seed, a range such as 1-20, upgrade-files or upgrade-mixed" >&2
+    echo "$argument is unknown: give a seed, a range such as 1-20, upgrade-files, upgrade-mixed or upgrade-back" >&2
     exit 2
   fi
 done
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 logs=$(realpath -m "${TENET_CLUSTER_LOGS:-$(mktemp -d)}")
-export here scratch logs TENET_PROGRAMS LIFE_RELEASED LIFE_STEPS=${LIFE_STEPS:-15} PYTHONPATH=$here/../gray
+export here scratch logs TENET_PROGRAMS LIFE_RELEASED LIFE_WITH_VERDICTS LIFE_STEPS=${LIFE_STEPS:-15} PYTHONPATH=$here/../gray
 
 # The namespaces take all processes, links and mounts with them.
 run_life() {

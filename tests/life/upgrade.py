@@ -1,4 +1,4 @@
-"""A cluster that a release without revocations has made gets today's programs, one machine at a time and under load."""
+"""A cluster that an earlier release has made gets today's programs, one machine at a time and under load."""
 import os
 import random
 import re
@@ -12,9 +12,9 @@ from operations import Operator, did
 OUTAGE_SECONDS_MAX = 20
 
 
-def released_cluster(logs):
+def released_cluster(logs, release="LIFE_RELEASED"):
     network = Network(logs, ipv6=False)
-    network.programs = os.environ["LIFE_RELEASED"]
+    network.programs = os.environ[release]
     cluster = Cluster(network)
     operator = Operator(cluster, random.Random(0), interruptions=0)
     operator.found(voters=3, has_archive=True, has_audit_log=False, has_standby=False, pause=0.05)
@@ -23,11 +23,11 @@ def released_cluster(logs):
     return cluster, operator
 
 
-def upgrade(cluster, machine):
-    did("upgrade", machine)
+def upgrade(cluster, machine, programs=PROGRAMS):
+    did("upgrade" if programs == PROGRAMS else "downgrade", machine)
     cluster.application.longest_wait = 0
     machine.end()
-    machine.programs = PROGRAMS
+    machine.programs = programs
     machine.start()
     cluster.check()
     say(f"  the longest time without a write was {cluster.application.longest_wait:.1f} s")
@@ -109,4 +109,28 @@ def mixed_versions(logs):
     restore(cluster, operator)
 
 
-UPGRADES = {"upgrade-files": old_files, "upgrade-mixed": mixed_versions}
+def there_and_back(logs):
+    """The cluster has a succession, a standby and revocations. Each mix of versions issues and revokes."""
+    cluster, operator = released_cluster(logs, "LIFE_WITH_VERDICTS")
+    released = cluster.network.programs = cluster.voters[0].programs
+    for step in (operator.restore_in_place, operator.join_standby, lambda: operator.revoke(operator.holder("anna"))):
+        step()
+        cluster.check()
+    for programs in (PROGRAMS, released):
+        for machine, end in zip(cluster.members, (operator.revoke, operator.delete) * 2):
+            upgrade(cluster, machine, programs)
+            operator.issue("bert", cluster.voters[0])
+            end("bert")
+            operator.issue(f"user-of-{machine}", cluster.voters[-1])
+            cluster.check()
+
+    # The older main site stops for a standby of today.
+    upgrade(cluster, cluster.standby)
+    operator.take_over()
+    while cluster.forks:
+        operator.come_back()
+    cluster.check()
+    say(f"{len(cluster.application.acknowledged)} acknowledged writes are there, and {len(cluster.withdrawn)} withdrawn files are refused")
+
+
+UPGRADES = {"upgrade-back": there_and_back, "upgrade-files": old_files, "upgrade-mixed": mixed_versions}

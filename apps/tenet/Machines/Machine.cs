@@ -6,6 +6,7 @@ using Tenet.Hosting;
 using Tenet.Hosting.Settings;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
+using Tenet.Server.Features.Pki;
 using Tenet.Server.Findings;
 using Tenet.State.Members;
 using Tenet.Transport.Tls;
@@ -15,12 +16,14 @@ namespace Tenet.App.Machines;
 /// <summary>A machine that <c>tenet init</c> or <c>tenet join</c> has set up, as its settings describe it.</summary>
 internal sealed class Machine : IMachine
 {
+    private const double LagSecondsMax = 5;
+
     private readonly MemberOptions _member;
     private readonly Dictionary<string, string> _shared;
     private readonly Lock _storing = new();
     private readonly Revocations _revocations;
     private volatile Member? _attached;
-    private string? _macAddress;
+    private volatile Dictionary<ulong, Beside>? _beside;
     private bool _isClosed;
 
     public Machine(FlagValues flags, TenetOptions options, ILog log)
@@ -37,7 +40,8 @@ internal sealed class Machine : IMachine
         Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(this, _shared, log).ServeAsync);
         Plan = new MachinePlan(Files, _member, () => Running);
         Options = options with { Member = _member, Machine = this, Plan = Plan };
-        Witness = new Witness(this, TimeProvider.System);
+        LastLeader = new LastLeader(_member, TimeProvider.System);
+        Archive = new ArchiveLook(options.Archive, TimeProvider.System);
     }
 
     /// <summary>The options of its member.</summary>
@@ -51,7 +55,9 @@ internal sealed class Machine : IMachine
 
     public MachinePlan Plan { get; }
 
-    public Witness Witness { get; }
+    public LastLeader LastLeader { get; }
+
+    public ArchiveLook Archive { get; }
 
     public TaskFailures Failures { get; }
 
@@ -77,16 +83,17 @@ internal sealed class Machine : IMachine
 
     public bool WasRemoved => _attached is { WasRemoved: true };
 
-    /// <exception cref="MemberStartException">Old data was moved back. With the new record, it would supersede its own peers.</exception>
+    /// <summary>A standby never learns that its leader has lost the quorum. So a quorum must have confirmed its reads lately.</summary>
+    public bool HasLeader => Connected?.StandbyLagSeconds < LagSecondsMax;
+
+    /// <inheritdoc cref="LastLeader.IsRecent"/>
+    public bool? HadLeader => HasLeader ? true : LastLeader.IsRecent;
+
+    /// <summary>The later clusters beside which this one goes on.</summary>
+    public IReadOnlyDictionary<ulong, Beside> Beside => _beside ??= StoredVerdict.ReadBeside(Files);
+
     public void Attach(Member member)
     {
-        if (!member.Addresses.IsAlone && !_member.ForceNewCluster && IsReplaced(member))
-        {
-            throw new MemberStartException(
-                $"{_member.MemberDirectory} is from before a restore or a take-over that this machine was part of. Move it away, and run 'tenet join'. "
-                + "To go on with this data instead, stop all other machines, and start once with force-new-cluster");
-        }
-
         member.Findings.Add(News);
         member.Findings.Add(Failures);
         _attached = member;
@@ -110,13 +117,26 @@ internal sealed class Machine : IMachine
         lock (_storing)
         {
             _isClosed = true;
-            StoredVerdict.Write(Files, verdict);
+            if (verdict.Standing != Standing.Refused)
+                StoredVerdict.Write(Files, verdict);
         }
     }
+
+    /// <summary>Notes that this cluster goes on beside a later one. One thread at a time.</summary>
+    /// <exception cref="IOException">It is noted only in memory.</exception>
+    public void GoOnBeside(ulong cluster, Beside why) => StoredVerdict.WriteBeside(Files, _beside = new(Beside) { [cluster] = why });
 
     /// <summary>Who this machine is.</summary>
     public RecordedMachine Identity() =>
         new() { Name = _member.Name, Standby = _member.IsStandby, PeerUrl = _member.AdvertisePeerUrls[0], Key = Files.PinOf(MachineLayout.MemberKey), Revokes = true };
+
+    /// <summary>The same with its last move, by which a disk that was left at the former address knows it.</summary>
+    public RecordedMachine Identity(ClusterRecord record)
+    {
+        RecordedMachine identity = Identity();
+        RecordedMachine recorded = record.MachineWith(identity.Key, identity.Name) ?? identity;
+        return new RecordedMachine(identity) { MovedFrom = recorded.MovedFrom, MovedMillis = recorded.MovedMillis };
+    }
 
     /// <summary>Its entry in the cluster's record, with certificates of this CA.</summary>
     public RecordedMachine Entry(RecordedCa ca) => new(Identity())
@@ -126,16 +146,11 @@ internal sealed class Machine : IMachine
         ArchiveKeyIds = { Files.Keys.Ids },
         Settings = { _shared },
         ClientUrls = { _member.AdvertiseClientUrls },
-        MacAddress = _member.IsStandby ? _macAddress ??= OwnAddress.MacOf(EtcdUrl.Parse(PeerUrl).Host) : "",
     };
 
     /// <summary>The peer URLs of the record's other machines.</summary>
     public IEnumerable<Uri> OthersIn(ClusterRecord record) =>
         record.Machines.Select(static machine => machine.PeerUrl).Except(_member.AdvertisePeerUrls).Select(static url => new Uri(url));
-
-    /// <summary>Data that has gone on alone has got the mark by now.</summary>
-    private bool IsReplaced(Member member) =>
-        Files.Record?.Successions.Any(succession => succession.ReplacedClusterId == member.Status.ClusterId) == true && Files.Mark?.ClusterId != member.Status.ClusterId;
 
     /// <summary>A member list that is older than the record lacks the machines that have joined since.</summary>
     private RecordedMachine[] RemovedIn(ClusterRecord record) =>

@@ -1,3 +1,4 @@
+using System.Net;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
@@ -14,7 +15,6 @@ internal sealed class MachineKeeper : IAsyncDisposable
 {
     private const string Certificates = "look after the certificates";
     private const string Questions = "ask the other machines";
-    private const double LagSecondsMax = 5;
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly Machine _machine;
@@ -45,6 +45,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
             return null;
         MachineKeeper keeper = new(machine, clock, log);
         await keeper._duties.TryAsync(Certificates, () => Task.Run(machine.Certificates.FinishKeyChange));
+        await keeper._duties.TryAsync(Questions, () => Task.Run(keeper.CheckAddress));
         await keeper._duties.TryAsync(Questions, keeper._verdicts.AskAtStartAsync);
         await keeper._duties.TryAsync(Certificates, keeper._certificates.StepAsync);
         machine.Plan.Listen = keeper._verdicts.ListenAsync;
@@ -68,7 +69,14 @@ internal sealed class MachineKeeper : IAsyncDisposable
         _duties.OverlapAsync("call the former addresses", _verdicts.AskFormerAsync),
         _duties.RepeatAsync("ask the machines that have called", _verdicts.AskCallersAsync),
         _duties.RepeatAsync("put this machine's address into the member list", FollowAddressAsync),
-        _duties.RepeatAsync("note that this member serves", NoteServiceAsync));
+        _duties.RepeatAsync("note that this member has a leader", NoteLeaderAsync));
+
+    private void CheckAddress()
+    {
+        string host = EtcdUrl.Parse(_machine.PeerUrl).Host;
+        if (IPAddress.TryParse(host, out _) && !OwnAddress.IsOwn(host))
+            _log.Warn($"{host} is no address of this machine. Unless NAT leads it here, run 'tenet init --host' with its new address", new LogField("found", OwnAddress.Find() ?? ""));
+    }
 
     /// <summary>Changes with the record, the users and the members.</summary>
     private object? ClusterState() => _machine.Connected?.Revoker.Inputs;
@@ -112,14 +120,14 @@ internal sealed class MachineKeeper : IAsyncDisposable
         }
 
         WholeFile.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Peers]);
+        WholeFile.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Clone]);
         _isListed = true;
     }
 
-    /// <summary>A standby never learns that its leader has lost the quorum. So it notes the last moment that a quorum has confirmed.</summary>
-    private Task NoteServiceAsync()
+    private Task NoteLeaderAsync()
     {
-        if (_machine.Connected?.StandbyLagSeconds is { } lag and < LagSecondsMax)
-            _machine.Witness.Served.Note(_clock.GetUtcNow().AddSeconds(-lag));
+        if (_machine.HasLeader)
+            _machine.LastLeader.Note();
         return Task.CompletedTask;
     }
 }

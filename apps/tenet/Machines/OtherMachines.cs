@@ -19,13 +19,13 @@ internal sealed class OtherMachines(PkiDirectory files, ClusterRecord own, TimeP
 
     /// <summary>The request has no secret, and goes also to a server that cannot be verified. That may be a former machine with a retired CA.</summary>
     /// <returns>Null without an authenticated answer.</returns>
-    public Task<Answer?> AskAsync(string url, Func<JoinRequest> request, CancellationToken cancellation)
+    public Task<Answer?> AskAsync(string url, JoinRequest request, CancellationToken cancellation)
     {
         return CallAsync(url, files, Timeout, OnceConnected, TalkAsync, cancellation);
 
         async Task<Answer?> TalkAsync(JoinConnection server)
         {
-            JoinResponse response = await server.AskAsync(new JoinRequest(request()) { CrossCertificates = { own.Ca.CrossCertificates() } });
+            JoinResponse response = await server.AskAsync(new JoinRequest(request) { CrossCertificates = { own.Ca.CrossCertificates() } });
             Answer answer = new(url, server.Shown.Key, server.Process, response) { IsCurrent = server.IsOf(own, clock.GetUtcNow()) };
 
             // A machine whose data was moved away stands for no cluster, whatever its record says.

@@ -17,22 +17,6 @@ internal static class OwnAddress
     /// <summary>False for a typing error, but also behind NAT.</summary>
     public static bool IsOwn(string host) => Resolve(host).Any(static address => IPAddress.IsLoopback(address) || All.Contains(address));
 
-    /// <summary>The MAC address of the interface that has this host's address; empty if there is none.</summary>
-    public static string MacOf(string host)
-    {
-        IPAddress[] addresses = Resolve(host);
-        bool HasIt(NetworkInterface one) => one.GetIPProperties().UnicastAddresses.Any(own => addresses.Contains(own.Address));
-        try
-        {
-            return NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(HasIt)?.GetPhysicalAddress().ToString() ?? "";
-        }
-        catch (NetworkInformationException)
-        {
-            // A hardened unit may forbid netlink.
-            return "";
-        }
-    }
-
     /// <summary>The address from which this machine would call another. Nothing is sent.</summary>
     public static string? Toward(Uri other)
     {

@@ -42,6 +42,9 @@ internal sealed class PkiDirectory(string directory) : IMachineSecrets
 
     public string this[string name] => Path.Combine(directory, name);
 
+    /// <summary>Data that has gone on alone has got the mark by now.</summary>
+    public bool HasReplaced(ulong cluster) => Record?.Successions.Any(succession => succession.ReplacedClusterId == cluster) == true && Mark?.ClusterId != cluster;
+
     public void NoteCompared() => _compared.TrySetResult();
 
     public void Store(FoundingMark mark) => Write(MachineLayout.Mark, $"{HexId.Text(mark.ClusterId)} {mark.Token}\n");

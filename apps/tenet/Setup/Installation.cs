@@ -99,6 +99,15 @@ internal sealed class Installation : IDisposable
             RequireTls();
     }
 
+    /// <exception cref="IOException">No machine is set up here.</exception>
+    public Machine OpenExisting()
+    {
+        if (!IsConfigured)
+            throw new IOException($"{ConfigurationPath} is missing, so no machine is set up here. If it is elsewhere, give --dir");
+        Open(OwnAddress.Find);
+        return Machine;
+    }
+
     /// <summary>Writes nothing.</summary>
     public async Task<SetupFacts> FactsAsync(SetupOrder order, byte[]? keys, CancellationToken cancellation)
     {

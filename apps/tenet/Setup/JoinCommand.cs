@@ -82,7 +82,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         if (files.Record is not { } own)
             return false;
         OtherMachines others = new(files, own, TimeProvider.System) { Timeout = AskingTimeout };
-        Answer?[] answers = await Task.WhenAll(token.Addresses.Select(address => others.AskAsync(address.ToString(), static () => new JoinRequest(), cancellation)));
+        Answer?[] answers = await Task.WhenAll(token.Addresses.Select(address => others.AskAsync(address.ToString(), new JoinRequest(), cancellation)));
         return answers.Where(static answer => answer is { IsCurrent: true }).MaxBy(static answer => answer!.Revision) is { KnowsCaller: true };
     }
 

@@ -9,13 +9,20 @@ namespace Tenet.App.Setup;
 /// <summary>Runs a member with these arguments until it stops, and gives the exit code.</summary>
 internal delegate Task<int> MemberRunner(string[] arguments);
 
-/// <summary><c>init</c>, <c>join</c>, <c>take-over</c> and <c>reset</c>.</summary>
+/// <summary>The commands for machines, such as <c>init</c> and <c>join</c>.</summary>
 internal static class SetupCommands
 {
-    public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join" or "take-over" or "reset", ..];
+    public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join" or "take-over" or "give-up" or "overrule" or "reset", ..];
 
     public static Command[] Create(MemberRunner runMember) =>
-        [Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)), Guarded(TakeOverCommand.Create(runMember), needsTls: false), Guarded(ResetCommand.Create())];
+    [
+        Guarded(InitCommand.Create(runMember)),
+        Guarded(JoinCommand.Create(runMember)),
+        Guarded(TakeOverCommand.Create(runMember), needsTls: false),
+        Guarded(GiveUpCommand.Create()),
+        Guarded(OverruleCommand.Create(runMember)),
+        Guarded(ResetCommand.Create()),
+    ];
 
     private static Command Guarded(Command command, bool needsTls = true)
     {

@@ -114,20 +114,13 @@ internal sealed class TakeOver
             TimeMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
             ReplacedClusterId = machine.Files.Mark?.ClusterId ?? 0,
             StandbyKey = own.Key,
-            WasAtItsAddress = record.MachineWith(own.Key, own.Name) is { } recorded && HasAddressesOf(recorded),
+            WasAtItsAddress = true,
         };
         machine.Files.Store(Successions.After(record, own, succession));
         machine.Files.Store(new FoundingMark(cluster, ""));
 
         // Until the member serves, tenetctl would go on to the former voters.
         machine.Certificates.Trust(machine.Files.Record!);
-    }
-
-    /// <summary>The entry was written with a quorum, so a clone that has started in isolation still has the original's.</summary>
-    private static bool HasAddressesOf(RecordedMachine recorded)
-    {
-        string host = EtcdUrl.Parse(recorded.PeerUrl).Host;
-        return OwnAddress.IsOwn(host) && (recorded.MacAddress.Length == 0 || recorded.MacAddress == OwnAddress.MacOf(host));
     }
 
     private void Say(string line)

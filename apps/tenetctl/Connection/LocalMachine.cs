@@ -36,7 +36,7 @@ internal static class LocalMachine
 
     /// <summary>The others that such a machine knows may be a fork that still accepts writes.</summary>
     private static bool HasLeft(string pki) =>
-        ((string[])[MachineLayout.Superseded, MachineLayout.Removed, MachineLayout.Clone]).Any(verdict => File.Exists(Path.Combine(pki, verdict)));
+        ((string[])[MachineLayout.Superseded, MachineLayout.Removed]).Any(verdict => File.Exists(Path.Combine(pki, verdict)));
 
     private static bool IsAmong(string[] known, string endpoint)
     {

@@ -32,8 +32,9 @@ namespace Tenet.Server.Startup;
 /// passed leaves no trace, and a disk that is mounted late is used. Data is only ever renamed, and only after the peers have a place for the member.
 /// </para>
 /// <para>
-/// Two things happen outside. A machine of <c>tenet init</c> gets its verdict first, because a superseded machine must not open its data. And the
-/// supervisor in <c>Tenet.Hosting</c> repeats a start that ends with <see cref="StartOutcome.Restart"/>.
+/// Two things happen outside. A machine of <c>tenet init</c> gets its verdict first, because a superseded machine must not open its data; a later
+/// verdict stops the member as a signal does. And the supervisor in <c>Tenet.Hosting</c> repeats a start that ends with
+/// <see cref="StartOutcome.Restart"/>.
 /// </para>
 /// </remarks>
 internal sealed class MemberStart(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, Action<MemberCore, RecoveredMember> addFeatures)
@@ -398,6 +399,7 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
             peers.Update(members);
         try
         {
+            RefuseReplacedData(engine);
             await new OnlyVoterCheck(engine.Local, engine.Environment, engine.State, engine.Healing, engine.Witnesses, engine.Data).ListenAsync();
             if (engine.IsRestart)
             {
@@ -413,5 +415,16 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
             engine.Abandon();
             throw;
         }
+    }
+
+    /// <summary>Old data was moved back. With the machine's new record, it would supersede its own peers.</summary>
+    private static void RefuseReplacedData(MemberEngine engine)
+    {
+        MemberOptions own = engine.Local.Options;
+        if (own.ForceNewCluster || engine.Data.Members.Current.Members.Count <= 1 || engine.Environment.Machine?.HasReplaced(engine.Local.ClusterId) != true)
+            return;
+        throw new MemberStartException(
+            $"{own.MemberDirectory} is from before a restore or a take-over that this machine was part of. Move it away, and run 'tenet join'. "
+            + "To go on with this data instead, stop all other machines, and start once with force-new-cluster");
     }
 }

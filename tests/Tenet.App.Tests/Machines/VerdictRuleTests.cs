@@ -1,84 +1,134 @@
 using Tenet.App.Machines;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Tests.Machines;
 
 public sealed class VerdictRuleTests
 {
     private const ulong Revision = 10;
+    private const ulong Later = 0xab;
 
     private static readonly ClusterRecord Own = new()
     {
         Revision = Revision,
-        Machines = { ((string[])["n1", "n2", "n3", "standby"]).Select(static name => new RecordedMachine { Name = name, PeerUrl = name, Standby = name == "standby" }) },
+        Ca = new RecordedCa(),
+        Machines = { ((string[])["n1", "n2", "n3", "standby"]).Select(static name => new RecordedMachine { Name = name, PeerUrl = name, Key = name, Standby = name == "standby" }) },
     };
 
-    private static readonly Claim Restore = Made(1);
+    private static readonly RecordedSuccession Restore = new() { ClusterId = Later };
+    private static readonly RecordedSuccession TakeOver = new(Restore) { StandbyKey = "standby" };
 
-    [Theory]
-    [InlineData("Allows", false, "Superseded")]
-    [InlineData("Allows", true, "Member")]
-    [InlineData("Allows Unknown Unknown", true, "Member")]
-    [InlineData("Allows Allows", true, "Superseded")]
-    [InlineData("Allows Allows Refutes", false, "Member")]
-    [InlineData("Unknown", false, "Member")]
-    [InlineData("Refutes Confirms", true, "Superseded")]
-    public void A_restore_supersedes_only_a_cluster_that_was_lost(string said, bool hasLeader, string expected)
-    {
-        Dispute dispute = new(Restore, null, From("elsewhere", 1_000_010)) { Testimonies = [.. said.Split(' ').Select(Enum.Parse<Testimony>)] };
-        Assert.Equal(expected, $"{VerdictRule.Of(new(Own, Verdict.Member) { HasLeader = hasLeader, Disputes = [dispute] }).Standing}");
-    }
-
+    /// <summary>The five lines of docs/operations/machines.md, over all that a machine can know when it has no stored verdict.</summary>
     [Fact]
-    public void Two_clusters_never_both_stop_and_one_does_if_it_descends_from_the_other()
+    public void A_cluster_stops_in_three_cases_and_no_other()
     {
-        Claim[] KindsAt(ulong time) => [Made(time), Made(time, archive: true), Made(time, standby: "key")];
-        foreach (Claim? earlier in (Claim?[])[null, .. KindsAt(1)])
+        bool[] both = [false, true];
+        var cases =
+            from standbyKey in (string[])["", "standby", "removed standby"]
+            from standbyAnswers in both
+            from hasContinued in both.Where(continued => !continued || standbyKey == "")
+            from hadLeader in (bool?[])[false, true, null]
+            from peerHadLeader in both
+            from own in Enum.GetValues<Beside>()
+            from peers in Enum.GetValues<Beside>()
+            select (standbyKey, standbyAnswers, hasContinued, hadLeader, peerHadLeader, own, peers);
+        foreach (var one in cases)
         {
-            foreach ((Claim later, Testimony said) in KindsAt(2).SelectMany(static later => Enum.GetValues<Testimony>().Select(said => (later, said))))
+            Evidence evidence = new(Own, Verdict.Member)
             {
-                bool Stops(Claim? theirs, Claim? ours) =>
-                    VerdictRule.Of(new(Own, Verdict.Member) { Disputes = [new(theirs, ours, From("elsewhere", 1)) { Testimonies = [said] }] }) != Verdict.Member;
-                bool isOpen = said == Testimony.Unknown || (said == Testimony.Refutes && earlier is not null);
-                Assert.Equal(isOpen ? 0 : 1, ((bool[])[Stops(later, earlier), Stops(earlier, later)]).Count(static stops => stops));
-            }
+                HadLeader = one.hadLeader,
+                Peers = [Peer("n2", one.peerHadLeader, one.peers), .. one.standbyAnswers ? [Peer("standby")] : Array.Empty<Answer>()],
+                RivalUrls = ["elsewhere"],
+                Successors = [new(new(Restore) { StandbyKey = one.standbyKey }, one.own) { HasContinuedArchive = one.hasContinued }],
+            };
+            bool isOfStandby = one.standbyKey == "standby";
+            bool hasTakenOver = isOfStandby && !one.standbyAnswers;
+            bool isLost = !isOfStandby && one is { hadLeader: false, peerHadLeader: false, own: Beside.Undecided, peers: Beside.Undecided };
+            bool stops = (hasTakenOver || one.hasContinued || isLost) && one is { own: not Beside.Kept, peers: not Beside.Kept };
+            Assert.True(VerdictRule.Of(evidence).Standing == (stops ? Standing.Superseded : Standing.Member), $"{one}");
+            Assert.Equal(Verdict.Member, VerdictRule.Of(evidence with { Successors = [] }));
         }
     }
 
-    [Fact]
-    public void A_drill_at_the_address_of_a_machine_that_is_down_is_still_refuted() =>
-        Assert.Equal(Verdict.Member, VerdictRule.Of(new(Own, Verdict.Member) { Disputes = [new(Restore, null, From("n2", 1_000_010)) { Testimonies = [Testimony.Refutes] }] }));
+    [Theory]
+    [InlineData(true, "Heard")]
+    [InlineData(null, "Undecided")]
+    public void A_cluster_decides_for_good_only_on_what_it_knows(bool? hadLeader, string expected) =>
+        Assert.Equal(expected, $"{VerdictRule.GoesOnBeside(new(Restore, default), new(Own, Verdict.Member) { HadLeader = hadLeader })}");
 
     [Fact]
-    public void A_stored_verdict_outlasts_silence_and_old_peers_but_not_a_witness()
+    public void A_clone_of_the_standby_stops_nothing_later_when_the_standby_is_off()
     {
-        Evidence evidence = new(Own, Verdict.Superseded(Restore)) { Peers = [From("n2", Revision + 1, knows: true)] };
-        Assert.Equal(evidence.Stored, VerdictRule.Of(evidence));
-        Assert.Equal(evidence.Stored, VerdictRule.Of(evidence with { Disputes = [new(Made(2), null, null) { Testimonies = [Testimony.Refutes] }] }));
-        Assert.Equal(Verdict.Member, VerdictRule.Of(evidence with { Disputes = [new(Restore, null, null) { Testimonies = [Testimony.Allows, Testimony.Refutes] }] }));
+        Evidence evidence = new(Own, Verdict.Member) { Peers = [Peer("standby")] };
+        Beside known = VerdictRule.GoesOnBeside(new(TakeOver, default), evidence)!.Value;
+        Assert.Equal(Verdict.Member, VerdictRule.Of(new(Own, Verdict.Member) { HadLeader = false, Successors = [new(TakeOver, known)] }));
+    }
+
+    [Fact]
+    public void A_machine_that_has_missed_the_joining_of_the_standby_stops_too()
+    {
+        ClusterRecord stale = new() { Revision = Revision - 1, Machines = { Own.Machines.SkipLast(1) } };
+        Assert.Equal(Verdict.Superseded(TakeOver), VerdictRule.Of(new(stale, Verdict.Member) { Peers = [Peer("n2", hadLeader: true)], Successors = [new(TakeOver, default)] }));
+    }
+
+    [Theory]
+    [InlineData("restore", false, "Undecided", "Superseded")]
+    [InlineData("restore", true, "Undecided", "Member")]
+    [InlineData("restore", false, "Heard", "Member")]
+    [InlineData("take-over", true, "Heard", "Superseded")]
+    [InlineData("take-over", false, "Kept", "Member")]
+    [InlineData("give-up", true, "Heard", "Superseded")]
+    [InlineData("give-up", false, "Kept", "Member")]
+    public void Only_a_peer_that_goes_on_takes_a_stored_verdict_back(string cause, bool peerHadLeader, string peers, string expected)
+    {
+        RecordedSuccession succession = cause == "take-over" ? TakeOver : new(Restore) { IsGivingUp = cause == "give-up" };
+        Evidence alone = new(Own, Verdict.Superseded(succession)) { HadLeader = true, Successors = [new(succession, Beside.Heard)] };
+        Assert.Equal(alone.Stored, VerdictRule.Of(alone));
+        Assert.Equal(expected, $"{VerdictRule.Of(alone with { Peers = [Peer("n2", peerHadLeader, Enum.Parse<Beside>(peers))] }).Standing}");
+    }
+
+    [Fact]
+    public void A_verdict_of_an_older_version_outlasts_all_answers()
+    {
+        Assert.Equal(Verdict.Superseded(null), VerdictRule.Of(new(Own, Verdict.Superseded(null)) { Peers = [Peer("n2", hadLeader: true, Beside.Kept)] }));
         Assert.Equal(Verdict.Removed, VerdictRule.Of(new(Own, Verdict.Removed) { Peers = [From("n2", Revision - 1, knows: true)] }));
     }
 
     [Theory]
-    [InlineData("n2", Revision + 1, false, "Removed")]
-    [InlineData("n2", Revision, false, "Member")]
-    [InlineData("elsewhere", Revision + 1, false, "Member")]
-    [InlineData("n2", 1_000_010, false, "Superseded")]
-    [InlineData("n2", 1_000_010, true, "Member")]
-    [InlineData("standby", 1_000_010, true, "Superseded")]
-    [InlineData("elsewhere", 1_000_010, false, "Member")]
-    public void A_record_without_this_machine_counts_by_its_revision_and_address(string url, ulong revision, bool hasLeader, string expected) =>
-        Assert.Equal(expected, $"{VerdictRule.Of(new(Own, Verdict.Member) { HasLeader = hasLeader, Peers = [From(url, revision), From("n3", Revision, knows: true)] }).Standing}");
-
-    [Fact]
-    public void The_claim_is_the_first_succession_after_the_last_shared_one()
+    [InlineData(true, false, "Refused")]
+    [InlineData(true, true, "Member")]
+    [InlineData(false, false, "Member")]
+    public void A_cluster_is_not_forced_while_it_is_seen_to_serve(bool wouldForce, bool isWaiting, string expected)
     {
-        Assert.Equal(Made(3), Claim.FirstOnlyIn([Made(1), Made(2), Made(3), Made(4)], [Made(2), Made(5)]));
-        Assert.Null(Claim.FirstOnlyIn([Made(1), Made(2)], [Made(2), Made(3)]));
+        Answer peer = Peer("n2", hadLeader: true);
+        peer.Response.IsWaiting = isWaiting;
+        Assert.Equal(expected, $"{VerdictRule.Of(new(Own, Verdict.Member) { WouldForce = wouldForce, Peers = [peer] }).Standing}");
     }
 
-    private static Claim Made(ulong time, bool archive = false, string standby = "") =>
-        Claim.Own(new RecordedSuccession { ClusterId = time, TimeMillis = (long)time, ContinuesArchive = archive, StandbyKey = standby });
+    [Theory]
+    [InlineData("n2", Revision + 1, "Removed")]
+    [InlineData("n2", Revision, "Member")]
+    [InlineData("elsewhere", Revision + 1, "Member")]
+    public void A_record_without_this_machine_counts_by_its_revision_and_address(string url, ulong revision, string expected) =>
+        Assert.Equal(expected, $"{VerdictRule.Of(new(Own, Verdict.Member) { Peers = [From(url, revision), From("n3", Revision, knows: true)] }).Standing}");
+
+    [Theory]
+    [InlineData("", "1 2", 1)]
+    [InlineData("1 2", "2 3 4", 3)]
+    [InlineData("1 2", "1 2", null)]
+    [InlineData("1 2", "1", null)]
+    [InlineData("1 2", "1 3", null)]
+    [InlineData("1", "2", null)]
+    public void Only_a_descendant_is_later(string own, string other, int? expected)
+    {
+        static RecordedSuccession[] Of(string ids) => [.. ids.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static id => new RecordedSuccession { ClusterId = (ulong)(id[0] - '0') })];
+        Assert.Equal(expected, (int?)Successions.FirstAfter(Of(own), Of(other))?.ClusterId);
+        Assert.True(expected is null || Successions.FirstAfter(Of(other), Of(own)) is null);
+    }
+
+    private static Answer Peer(string name, bool hadLeader = false, Beside beside = default) =>
+        new(name, name, 1, new JoinResponse { Record = Own, Machine = new(), IsWaiting = true, HadLeader = hadLeader, Beside = { [Later] = beside } });
 
     private static Answer From(string url, ulong revision, bool knows = false) =>
         new(url, "key", 1, new JoinResponse { Record = new ClusterRecord { Revision = revision, Ca = knows ? new RecordedCa() : null } });

@@ -56,7 +56,8 @@ internal sealed class SideFileTarget : ParserTarget
             Utf8("replacement", [Encoding.UTF8.GetString(new ReplacementRecord(Peer, 3, 1).ToBytes())], static json => ReplacementRecord.Read(json)),
             Utf8("v2 store", [Encoding.UTF8.GetString(V2StoreDocument.Write(new([Peer], [9], new(3, 6, 0), new(false, ""))))], static json => V2StoreDocument.Read(json, "store"))
                 .Or<CorruptionException>(),
-            Utf8("verdict", ["7\ntaken over\n1 1000 f80101\n"], bytes => StoredVerdict.Read(Machine(MachineLayout.Superseded, bytes)).Claim),
+            Utf8("verdict", ["7\ntaken over\n1 1000 f80101\n"], bytes => StoredVerdict.Read(Machine(MachineLayout.Superseded, bytes)).Succession),
+            Utf8("later clusters", ["1 ab heard\n1 cd kept\n"], bytes => StoredVerdict.ReadBeside(Machine(MachineLayout.Beside, bytes))),
             Utf8("founding mark", ["c1 token\n"], bytes => Machine(MachineLayout.Mark, bytes).Mark).Or<IOException>(),
         ];
     }

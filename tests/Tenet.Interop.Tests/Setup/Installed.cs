@@ -38,7 +38,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     }
 
     public RunningProgram Start(params string[] command) =>
-        Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [command[0], .. Place, .. command[1..]]);
+        Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over" or "overrule", ..] ? command : [command[0], .. Place, .. command[1..]]);
 
     public async Task KillAtAsync(string file, params string[] command)
     {

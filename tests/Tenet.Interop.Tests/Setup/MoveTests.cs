@@ -86,7 +86,7 @@ public sealed class MoveTests
         await IsKeptOutAsync(clone.Start("init"), original);
         await ShowsAsync(original, "A clone of n1 was started at 127.0.0.1", "status");
         await original.Member.StopAsync();
-        await IsKeptOutAsync(RunningProgram.Start(Binaries.Built("tenet"), ["--config-file", clone["tenet.yaml"]]), original);
+        WasOffForLong(original);
 
         // As the message says. The original is then the old disk of a machine that has moved.
         await clone.ServeAsync("init");
@@ -105,22 +105,95 @@ public sealed class MoveTests
         await Eventually.TrueAsync("it has served", () => File.Exists(lost["data/member/served"]));
         await lost.ControlAsync("snapshot", "save", lost["saved.db"]);
         await lost.Member!.KillAsync();
-        DateTimeOffset isNoRestart = DateTimeOffset.UtcNow.AddSeconds(2);
+        WasOffForLong(lost);
         await restored.ServeAsync("init", "--snapshot", lost["saved.db"], "--backup-key-file", lost["pki/backup.keys"]);
-        await Eventually.TrueAsync("it has been off for a while", () => DateTimeOffset.UtcNow > isNoRestart);
 
         Assert.Equal(1, await lost.Start("init").EndsAsync());
         Assert.Contains("the cluster was restored without this machine", lost.Member.Log);
         Assert.DoesNotContain("ready to serve client requests", lost.Member.Log);
         await restored.ControlAsync("put", "a", "1");
 
-        // The operator overrules that, and the unwanted machine boots without its data.
-        await restored.Member!.StopAsync();
-        Directory.Delete(restored["data/member"], recursive: true);
-        RunningProgram empty = restored.Start("init");
-        await Eventually.TrueAsync("it waits", () => empty.Log.Contains("no member has its data", StringComparison.Ordinal));
-        File.Delete(lost["pki/superseded"]);
-        await lost.ServeAsync("init", "--peer", $"127.0.0.1:{restored.Port + 1}");
+        // As the message says. The word holds beside the other cluster, and through a long outage.
+        await lost.ServeAsync("overrule");
+        await lost.Member.KillAsync();
+        WasOffForLong(lost);
+        await lost.ServeAsync("init");
+        await ShowsAsync(lost, "tenet give-up", "status");
+        await restored.ControlAsync("put", "a", "2");
+    }
+
+    [Fact]
+    public async Task A_cluster_that_serves_goes_on_beside_its_successor_until_it_is_given_up()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed restored = new("m1");
+        await second.ServeAsync("join", await first.ServeAsync("init"));
+        await ShowsAsync(first, "members: n1, n2", "ca", "status");
+        await first.ControlAsync("snapshot", "save", first["saved.db"]);
+        await Task.WhenAll(first.Member!.StopAsync(), second.Member!.StopAsync());
+        Assert.Equal(0, (await restored.SetUpAsync("init", "--snapshot", first["saved.db"], "--backup-key-file", first["pki/backup.keys"])).ExitCode);
+        await Task.WhenAll(first.ServeAsync("init"), second.ServeAsync("init"));
+        await restored.ServeAsync("init");
+        await Task.WhenAll(ShowsAsync(first, "second-cluster", "status", "-w", "json"), ShowsAsync(restored, "second-cluster", "status", "-w", "json"));
+        await Eventually.TrueAsync("both have decided", () => File.Exists(first["pki/beside"]) && File.Exists(second["pki/beside"]));
+
+        await Task.WhenAll(first.Member.KillAsync(), second.Member.KillAsync());
+        WasOffForLong(first, second);
+        await Task.WhenAll(first.ServeAsync("init"), second.ServeAsync("init"));
+        Assert.Contains("Would stop n2", (await first.RunAsync("tenet", "give-up")).Output);
+        await first.ControlAsync("put", "a", "old");
+
+        // A machine that is off gets the order from a stopped one.
+        await second.Member.StopAsync();
+        ToolResult given = await first.RunAsync("tenet", "give-up", "--yes");
+        Assert.True(given.ExitCode == 0 && given.Output.Contains("n2 does not answer", StringComparison.Ordinal), $"{given}");
+        Assert.Equal(1, await first.Member.EndsAsync());
+        RunningProgram late = second.Start("init");
+        await Eventually.TrueAsync("it is told", async _ => await first.Start("init").EndsAsync() == 1 && late.HasExited);
+        Assert.Contains("'tenet give-up'", late.Log);
+        await restored.ControlAsync("put", "a", "new");
+    }
+
+    [Fact]
+    public async Task A_second_process_on_the_same_files_writes_nothing()
+    {
+        await using Installed machine = new("n1");
+        await machine.ServeAsync("init");
+        string settings = File.ReadAllText(machine["tenet.yaml"]);
+        int port = Ports.NextThree();
+
+        // Other ports stand for another container.
+        foreach (int offset in (int[])[0, 1, 2])
+            settings = string.Join('\n', settings.Split('\n').Select(line => line.StartsWith("listen-", StringComparison.Ordinal) ? line.Replace($":{machine.Port + offset}", $":{port + offset}", StringComparison.Ordinal) : line));
+        File.WriteAllText(machine["second.yaml"], settings);
+        string[] before = Directory.GetFiles(machine["pki"]);
+        ToolResult refused = await machine.RunAsync("tenet", "--config-file", machine["second.yaml"]);
+        Assert.True(refused.ExitCode == 1 && refused.Errors.Contains("another process runs on", StringComparison.Ordinal), $"{refused}");
+        Assert.Equal(before, Directory.GetFiles(machine["pki"]));
+        await machine.Member!.StopAsync();
+        await machine.ServeAsync("init");
+    }
+
+    [Fact]
+    public async Task A_cluster_is_not_forced_beside_a_quorum()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed third = new("n3");
+        string token = await first.ServeAsync("init");
+        await Task.WhenAll(second.ServeAsync("join", token), third.ServeAsync("join", token));
+        await ShowsAsync(third, "members: n1, n2, n3", "ca", "status");
+        await third.Member!.StopAsync();
+        await first.ControlAsync("put", "a", "1");
+        string settings = File.ReadAllText(third["tenet.yaml"]);
+        File.WriteAllText(third["tenet.yaml"], settings + "force-new-cluster: true\n");
+        Assert.Equal(1, await third.Start("init").EndsAsync());
+        Assert.Contains("a cluster that still serves", third.Member.Log);
+
+        File.WriteAllText(third["tenet.yaml"], settings);
+        await third.ServeAsync("init");
+        Assert.Equal("1", await third.ControlAsync("get", "a", "--print-value-only"));
     }
 
     [Fact]
@@ -144,6 +217,7 @@ public sealed class MoveTests
         await File.AppendAllTextAsync(first["tenet.yaml"], "force-new-cluster: true\n");
         await first.ServeAsync("init");
         Assert.Equal("1", await first.ControlAsync("get", "later", "--print-value-only"));
+        WasOffForLong(second);
         Assert.Equal(1, await second.Start("init").EndsAsync());
     }
 
@@ -184,6 +258,15 @@ public sealed class MoveTests
 
         await third.ServeAsync("init");
         await ShowsAsync(third, "members: n1, n2, n3", "ca", "status");
+    }
+
+    private static void WasOffForLong(params Installed[] machines)
+    {
+        foreach (string served in machines.Select(static machine => machine["data/member/served"]))
+        {
+            File.WriteAllBytes(served, []);
+            File.SetLastWriteTimeUtc(served, DateTime.UtcNow.AddMinutes(-1));
+        }
     }
 
     private static async Task IsKeptOutAsync(RunningProgram clone, Installed member)

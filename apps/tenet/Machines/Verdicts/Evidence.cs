@@ -7,16 +7,23 @@ namespace Tenet.App.Machines;
 /// <param name="Stored">Its last verdict.</param>
 internal sealed record Evidence(ClusterRecord Own, Verdict Stored)
 {
-    public bool HasLeader { get; init; }
+    /// <inheritdoc cref="LastLeader.IsRecent"/>
+    public bool? HadLeader { get; init; }
+
+    /// <summary>True if the member is about to start with <c>force-new-cluster</c>.</summary>
+    public bool WouldForce { get; init; }
 
     /// <summary>Where another process is this machine's member; null if none is.</summary>
     public string? Original { get; init; }
 
-    /// <summary>The answers of machines that have the same successions.</summary>
+    /// <summary>The answers of machines of the same cluster.</summary>
     public IReadOnlyList<Answer> Peers { get; init; } = [];
 
-    /// <summary>What is known about clusters that have others.</summary>
-    public IReadOnlyList<Dispute> Disputes { get; init; } = [];
+    /// <summary>Where machines of other clusters with this CA have answered.</summary>
+    public IReadOnlyList<string> RivalUrls { get; init; } = [];
+
+    /// <summary>The clusters that descend from this one.</summary>
+    public IReadOnlyList<Successor> Successors { get; init; } = [];
 }
 
 /// <summary>The answer of a machine.</summary>
@@ -26,7 +33,7 @@ internal sealed record Evidence(ClusterRecord Own, Verdict Stored)
 /// <param name="Response">What it has said.</param>
 internal sealed record Answer(string Url, string Key, ulong Process, JoinResponse Response)
 {
-    /// <summary>False if only the old CA vouches for it. Whoever has stolen that CA's key must not pass for a peer.</summary>
+    /// <summary>False if only the old CA vouches for it. Whoever has stolen that CA's key must not pass for a peer, or stop a cluster.</summary>
     public bool IsCurrent { get; init; } = true;
 
     /// <summary>True if its member is connected to this machine's.</summary>
@@ -34,18 +41,25 @@ internal sealed record Answer(string Url, string Key, ulong Process, JoinRespons
 
     public ulong Revision => Response.Record?.Revision ?? 0;
 
+    public IReadOnlyList<RecordedSuccession> Successions => [.. Response.Successions.Select(static sent => sent.Succession ?? new())];
+
     /// <summary>True if its record has the machine that has asked.</summary>
     public bool KnowsCaller => Response.Record?.Ca is not null;
+
+    /// <summary>True if it has said that it has a leader.</summary>
+    public bool Serves => Response is { Machine: not null, IsWaiting: false };
+
+    public bool HadLeader => Serves || Response.HadLeader;
 }
 
-/// <summary>Two clusters of one identity.</summary>
-/// <param name="Theirs">The first succession that only the other has; null if this one descends from it.</param>
-/// <param name="Ours">The first that only this one has; null if the other descends from it.</param>
-/// <param name="Source">Null if a peer has passed the claim on, or if it was stored.</param>
-internal sealed record Dispute(Claim? Theirs, Claim? Ours, Answer? Source)
+/// <summary>A later cluster.</summary>
+/// <param name="Succession">The first one that it has and this cluster lacks. Those that follow stand and fall with it.</param>
+/// <param name="Known">What this machine has decided about it before.</param>
+internal sealed record Successor(RecordedSuccession Succession, Beside Known)
 {
-    /// <summary>What the machines of the earlier cluster say about the claim of the later one.</summary>
-    public IReadOnlyList<Testimony> Testimonies { get; init; } = [];
+    /// <summary>True if this machine has seen its timeline in its own archive.</summary>
+    public bool HasContinuedArchive { get; init; }
 
-    public bool IsOursLater => Theirs is null || Ours?.LocalMillis > Theirs.LocalMillis;
+    /// <summary>Its peer URL if it is no restore, but this cluster's only machine after a move.</summary>
+    public string? MovedTo { get; init; }
 }

@@ -6,91 +6,103 @@ namespace Tenet.App.Machines;
 /// <summary>One round of questions to other machines. It gathers the evidence for a verdict, and changes nothing.</summary>
 internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider clock, CancellationToken cancellation)
 {
+    /// <summary>They must fit into a request.</summary>
+    private const int PassedOnMax = 4;
+
     private static readonly TimeSpan BusyTimeout = TimeSpan.FromSeconds(8);
 
-    private readonly RecordedMachine _identity = machine.Identity();
-    private readonly Claim[] _successions = [.. own.Successions.Select(Claim.Own)];
+    private readonly RecordedMachine _identity = machine.Identity(own);
 
     private RecordedMachine Recorded => own.MachineWith(_identity.Key, _identity.Name) ?? _identity;
 
-    /// <summary>The claim of this machine's last move, unless another machine of the cluster has that address.</summary>
-    private Claim? MoveFrom(string url) =>
-        url == Recorded.MovedFrom && own.Machines.All(other => other.PeerUrl != url) ? Claim.Own(new RecordedSuccession { TimeMillis = Recorded.MovedMillis }) : null;
-
     /// <param name="urls">Where to ask.</param>
-    /// <param name="heard">The claims that peers have passed on.</param>
+    /// <param name="passedOn">What peers have heard. It goes no further, or they would pass it back and forth for ever.</param>
     /// <param name="stored">The last verdict.</param>
-    public async Task<Evidence> GatherAsync(IEnumerable<string> urls, IEnumerable<Claim> heard, Verdict stored)
+    public async Task<Evidence> GatherAsync(IEnumerable<string> urls, IEnumerable<RecordedSuccession> passedOn, Verdict stored)
     {
-        Dispute[] met = await AskAsync(urls, MoveFrom);
-        Answer[] peers = [.. met.Where(IsPeer).Select(static one => one.Source!)];
+        Answer[] answers = await AskAsync(urls, []);
+        RecordedSuccession[] heard = [.. answers.Select(SuccessionOf).Append(stored.Succession).OfType<RecordedSuccession>().Distinct()];
+        RecordedSuccession[] later = [.. heard.Union(passedOn)];
 
-        // The old CA's word can end a drill, but it supersedes nobody.
-        IEnumerable<Dispute> disputes = met
-            .Where(static one => one.Theirs is null ? one.Ours is not null : one.Source!.IsCurrent)
-            .Concat(heard.Append(stored.Claim).OfType<Claim>().Where(IsForeign).Select(static claim => new Dispute(claim, null, null)));
+        // The verdict is the cluster's, so the peers are asked. They also hear of it here, before this machine stops.
+        if (later.Length > 0)
+            answers = [.. (await AskAsync(own.Machines.Select(static other => other.PeerUrl).Except([machine.PeerUrl]), heard)).UnionBy(answers, static answer => answer.Url)];
+        Answer[] kin = [.. answers.Where(IsKin)];
         return new Evidence(own, stored)
         {
-            Disputes = await Task.WhenAll(disputes.Select(HearAsync)),
-            HasLeader = machine.Connected is not null,
-            Original = peers.Select(OriginalIn).FirstOrDefault(static url => url is not null),
-            Peers = [.. peers.Where(peer => peer.Process == machine.Process || (MoveFrom(peer.Url) is null && !IsTwin(peer)))],
+            HadLeader = machine.HadLeader,
+            WouldForce = machine.Options.Member.ForceNewCluster && machine.Running is null,
+            Original = kin.Select(OriginalIn).FirstOrDefault(static url => url is not null),
+            Peers = [.. kin.Where(answer => !IsTwin(answer))],
+            RivalUrls = [.. answers.Where(answer => IsOfOtherCluster(answer) || IsNamesake(answer)).Select(static answer => answer.Url)],
+            Successors = [.. await Task.WhenAll(later.Select(SuccessorOfAsync)), .. kin.Where(IsMoved).Where(_ => own.Machines.Count == 1).Select(MovedAsSuccessor)],
         };
     }
 
-    private bool IsPeer(Dispute met) =>
-        met is { Theirs: null, Ours: null, Source: { IsCurrent: true } answer } && MachineKeys.Revoked(own).All(revoked => revoked.Key != answer.Key);
+    private bool IsKin(Answer answer) => answer.IsCurrent && !IsOfOtherCluster(answer) && MachineKeys.Revoked(own).All(revoked => revoked.Key != answer.Key);
 
-    private bool IsForeign(Claim claim) => Claim.FirstOnlyIn([claim], _successions) is not null;
+    /// <summary>Older versions record no succession. It then shows only in the revision.</summary>
+    private bool IsOfOtherCluster(Answer answer) => answer.Process == 0
+        ? IsFarAhead(answer) || answer.Revision + Successions.Revisions / 2 < own.Revision
+        : IsFarAhead(answer) || answer.Successions.LastId() != own.Successions.LastId();
+
+    private bool IsFarAhead(Answer answer) => !answer.KnowsCaller && answer.Revision > own.Revision + Successions.Revisions / 2;
+
+    /// <returns>Null unless the answer is of a cluster that descends from this one. Of two that were made from a third, only a clock could say which is later.</returns>
+    private RecordedSuccession? SuccessionOf(Answer answer)
+    {
+        if (!answer.IsCurrent)
+            return null;
+        if (answer.Process != 0 && answer.Successions.LastId() != own.Successions.LastId())
+            return Successions.FirstAfter(own.Successions, answer.Successions);
+        return IsFarAhead(answer) && own.Machines.FirstOrDefault(other => other.PeerUrl == answer.Url) is { } there
+            ? new RecordedSuccession { ClusterId = answer.Revision / Successions.Revisions, StandbyKey = there.Standby ? there.Key : "" }
+            : null;
+    }
+
+    private async Task<Successor> SuccessorOfAsync(RecordedSuccession succession)
+    {
+        // The standby does not ask itself.
+        Beside known = succession.StandbyKey == _identity.Key ? Beside.Kept : machine.Beside.GetValueOrDefault(succession.ClusterId);
+        return new Successor(succession, known) { HasContinuedArchive = succession.ContinuesArchive && await machine.Archive.HasTimelineAsync(succession.ClusterId) };
+    }
+
+    /// <summary>The copy of a cluster's only machine has a quorum too. So the two are clusters, and the one that has moved is the later one.</summary>
+    private Successor MovedAsSuccessor(Answer moved)
+    {
+        ulong move = (ulong)moved.Response.Machine.MovedMillis;
+        return new Successor(new RecordedSuccession { ClusterId = move }, machine.Beside.GetValueOrDefault(move)) { MovedTo = moved.Url };
+    }
 
     /// <summary>True for another process of this very machine. Each of the two takes itself for the original, so neither its word nor its record counts.</summary>
-    private bool IsTwin(Answer peer) => peer.Process != machine.Process && Recorded.Equals(own.MachineWith(peer.Key, peer.Response.Machine?.Name ?? NameAt(peer.Url)));
+    private bool IsTwin(Answer answer) =>
+        answer.Process != machine.Process && (IsMoved(answer) || Recorded.Equals(own.MachineWith(answer.Key, answer.Response.Machine?.Name ?? NameAt(answer.Url))));
+
+    /// <summary>True if this disk was left behind when its machine moved there. That machine may have a new key by now.</summary>
+    private bool IsMoved(Answer answer) => IsNamesake(answer) && answer.Response.Machine.MovedFrom == Recorded.PeerUrl && answer.Revision > own.Revision;
+
+    private bool IsNamesake(Answer answer) => answer.Process != machine.Process && answer.Response.Machine?.Name == Recorded.Name;
 
     private string? NameAt(string url) => own.Machines.FirstOrDefault(other => other.PeerUrl == url)?.Name;
 
-    private string? OriginalIn(Answer peer)
+    private string? OriginalIn(Answer answer)
     {
-        if (!IsTwin(peer))
-            return peer.Response.Original.Length > 0 ? peer.Response.Original : null;
-        if (peer.Url == Recorded.PeerUrl || peer.Url == machine.News.MovedTo)
-            return peer.Url;
-
-        // A machine that served on while this one "moved" away from it was copied.
-        return peer.Response.Testimony == Testimony.Refutes ? peer.Url : null;
+        if (!IsTwin(answer))
+            return answer.Response.Original.Length > 0 ? answer.Response.Original : null;
+        return answer.Url == Recorded.PeerUrl || (IsMoved(answer) && own.Machines.Count > 1) ? answer.Url : null;
     }
 
-    private async Task<Dispute> HearAsync(Dispute dispute)
+    private async Task<Answer[]> AskAsync(IEnumerable<string> urls, RecordedSuccession[] heard) =>
+        [.. (await Task.WhenAll(urls.Distinct().Select(url => AskAsync(url, heard)))).OfType<Answer>()];
+
+    private async Task<Answer?> AskAsync(string url, RecordedSuccession[] heard)
     {
-        if (dispute.IsOursLater)
-            return dispute with { Testimonies = [.. (await AskAsync([dispute.Source!.Url], _ => dispute.Ours)).Select(static one => one.Source!.Response.Testimony)] };
-        Testimony mine = machine.Witness.About(dispute.Theirs!, own);
-        Testimony earlier = machine.News.Refuted.All.GetValueOrDefault(dispute.Theirs!.Succession.ClusterId);
-        Dispute[] met = await AskAsync(own.Machines.Select(static other => other.PeerUrl).Except([machine.PeerUrl]), _ => dispute.Theirs);
-        return dispute with { Testimonies = [mine, earlier, .. met.Where(IsPeer).Select(static one => one.Source!.Response.Testimony)] };
-    }
+        JoinRequest request = new() { Machine = _identity, Process = machine.Process, LastSuccession = own.Successions.LastId(), Heard = { heard.Take(PassedOnMax) } };
 
-    private async Task<Dispute[]> AskAsync(IEnumerable<string> urls, Func<string, Claim?> claimFor) =>
-        [.. (await Task.WhenAll(urls.Distinct().Select(url => AskAsync(url, claimFor(url))))).OfType<Dispute>()];
-
-    private async Task<Dispute?> AskAsync(string url, Claim? claim)
-    {
-        JoinRequest Request() => new() { Machine = _identity, Process = machine.Process, Claim = claim?.Sent(clock.GetUtcNow()) };
-
-        // A peer that is frozen must not hold a start up. But an original, a successor or a witness that is busy must be heard.
-        bool isPeer = url != Recorded.PeerUrl && own.Machines.Any(other => other.PeerUrl == url);
-        OtherMachines others = new(machine.Files, own, clock) { OnceConnected = isPeer && claim is null ? null : BusyTimeout };
-        if (await others.AskAsync(url, Request, cancellation) is not { } answer)
-            return null;
-        answer = answer with { IsConnected = NameAt(url) is { } name && machine.Connected?.Addresses.ConnectedSince(name) is not null };
-        Claim[] theirs = SuccessionsIn(answer);
-        return new Dispute(Claim.FirstOnlyIn(theirs, _successions), Claim.FirstOnlyIn(_successions, theirs), answer);
-    }
-
-    /// <summary>An older version sends none. Its revision shows whether it is from before this cluster's last one.</summary>
-    private Claim[] SuccessionsIn(Answer answer)
-    {
-        if (answer.Process != 0)
-            return [.. answer.Response.Successions.Select(sent => Claim.Received(sent, clock.GetUtcNow()))];
-        return answer.Revision + Successions.Revisions / 2 < own.Revision ? [] : _successions;
+        // A peer that is frozen must not hold a start up. But an original, a successor or a standby that is busy must be heard.
+        bool isPeer = url != Recorded.PeerUrl && NameAt(url) is not null;
+        OtherMachines others = new(machine.Files, own, clock) { OnceConnected = isPeer && heard.Length == 0 ? null : BusyTimeout };
+        Answer? answer = await others.AskAsync(url, request, cancellation);
+        return answer is null ? null : answer with { IsConnected = NameAt(url) is { } name && machine.Connected?.Addresses.ConnectedSince(name) is not null };
     }
 }

@@ -15,23 +15,31 @@ internal sealed class News(TimeProvider clock) : IFindingRules
     /// <summary>Where peers have answered that the record has elsewhere, with their names. After all have moved, they find each other only through this machine.</summary>
     public Recent<string, string> MovedPeers { get; } = new(clock, SomeRounds);
 
-    /// <summary>The claims that peers have asked about, by their clusters.</summary>
-    public Recent<ulong, Claim> Claims { get; } = new(clock, SomeRounds);
-
-    /// <summary>The clusters whose claims were refuted. That holds also when the witness misses a later round.</summary>
-    public Recent<ulong, Testimony> Refuted { get; } = new(clock, TimeSpan.MaxValue);
+    /// <summary>The later clusters of which peers have told.</summary>
+    public Recent<ulong, RecordedSuccession> Heard { get; } = new(clock, SomeRounds);
 
     /// <summary>The addresses from which clones have called, with their members' names. A clone ends at once, so this lasts until a person can have seen it.</summary>
     public Recent<string, string> Clones { get; } = new(clock, TimeSpan.FromMinutes(10));
 
-    /// <summary>The peer URLs and names of machines that run another cluster of this identity.</summary>
-    public Recent<string, string> Rivals { get; } = new(clock, SomeRounds);
+    /// <summary>The peer URLs of machines that run another cluster with this one's CA.</summary>
+    public Recent<string, bool> Rivals { get; } = new(clock, SomeRounds);
 
-    /// <summary>Where a caller says that this machine was moved while this disk was off. It counts if a peer answers there, and not another cluster.</summary>
-    public string? MovedTo { get; set; }
+    /// <summary>The machines that do not answer at their recorded addresses, by name, with the addresses from which they call.</summary>
+    public Recent<string, string> Strays { get; } = new(clock, SomeRounds);
 
+    /// <summary>A machine behind NAT looks like a stray until it listens.</summary>
     public IEnumerable<Symptom> Look() =>
-        Clones.All.Select(static clone => Cloned(clone.Key, clone.Value)).Concat(Rivals.All.Keys.Select(Rival)).Select(static finding => new Symptom(finding.OfCluster()));
+    [
+        .. Clones.All.Select(static clone => new Symptom(Cloned(clone.Key, clone.Value).OfCluster())),
+        .. Rivals.All.Keys.Select(static url => new Symptom(Rival(url).OfCluster())),
+        .. Strays.All.Select(static stray => new Symptom(Stray(stray.Key, stray.Value).OfCluster()) { MinDuration = SomeRounds, IsShownEarly = true }),
+    ];
+
+    private static Finding Stray(string name, string address) => Finding.Of(
+        "address-changed", Levels.Warning, $"{name} runs at {address}",
+        $"{name} calls from {address}, and does not answer at its own peer URL.",
+        $"If that is its new address, run `tenet init --host {address}` on it.",
+        name);
 
     private static Finding Cloned(string address, string name) => Finding.Of(
         "machine-cloned", Levels.Warning, $"A clone of {name} was started at {address}",
@@ -41,7 +49,7 @@ internal sealed class News(TimeProvider clock) : IFindingRules
 
     private static Finding Rival(string url) => Finding.Of(
         "second-cluster", Levels.Critical, "A second cluster has this cluster's CA",
-        $"The machine at {url} is on the other side of a restore or a take-over, and has not stopped. Clients trust both clusters.",
-        "Stop the cluster that is not production. Make a drill with `tenet init --copy`.",
+        $"The machine at {url} is on the other side of a restore, a take-over or a move, and goes on. Clients trust both clusters.",
+        "Run `tenet give-up` on a machine of the cluster that you do not want. Make drills with `tenet init --copy`.",
         url);
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server;
 using Tenet.Server.Features.Audit;
 using Tenet.Server.Features.Pki;
 
@@ -22,25 +23,25 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
         if (shown is not null && response.Record.Ca is null)
             NoteRefusal(request, caller, "a machine that is not of this cluster has called, and gets no certificates");
 
-        // Every caller gets these, so that a drill also stops after its CA was retired here.
-        response.Successions.AddRange(record.Successions.Select(succession => Claim.Own(succession).Sent(now)));
-        Claim? claim = request.Claim is null ? null : Claim.Received(request.Claim, now);
-        response.Testimony = claim is null ? Testimony.Unknown : machine.Witness.About(claim, record);
+        // Every caller gets these, so that a cluster whose CA is retired here is told too.
+        response.Successions.AddRange(record.Successions.Select(static succession => new SentSuccession { Succession = succession }));
         if (shown is null || !(shown.IsOf(record, now) || shown.IsOf(record.OldCa, now)))
             return response;
-        (response.Machine, response.IsWaiting) = (machine.Identity(), machine.Connected is null);
+        (response.Machine, response.IsWaiting, response.HadLeader) = (machine.Identity(record), !machine.HasLeader, machine.HadLeader == true);
+        response.Beside.Add(machine.Beside.ToDictionary());
         response.MovedPeers.Add(machine.News.MovedPeers.All);
+
+        // A machine keeps its key through its own restore or take-over. Version 5eb17f80 does not say which cluster it is in.
+        bool isOfThisCluster = known is not null && (!request.HasLastSuccession || request.LastSuccession == record.Successions.LastId());
+        foreach (RecordedSuccession later in request.Heard.Where(_ => isOfThisCluster && response.Record.Ca is not null))
+            machine.News.Heard.Note(later.ClusterId, later);
         if (request.Machine is not { } calling || request.Process == 0 || request.Process == machine.Process)
             return response;
 
-        bool isOwnKey = known?.Name == response.Machine.Name;
-        if (claim is { IsMove: true } && (isOwnKey || known is null))
-            NoteMove(calling, isAllowed: isOwnKey && response.Testimony == Testimony.Allows);
-        else if (claim is not null)
-            NoteClaim(claim, request, response);
-        else if (known is not null && await HasOriginalAsync(known, request, isOwnKey, cancellation))
-            response.Original = NoteClone(known, request, caller);
-        else if (known?.PeerUrl != calling.PeerUrl)
+        bool hasMovedFromHere = calling.Name == response.Machine.Name && calling.MovedFrom == machine.PeerUrl;
+        if (isOfThisCluster && !hasMovedFromHere && await HasOriginalAsync(known!, request, HostOf(caller), cancellation))
+            response.Original = NoteClone(known!, request, caller);
+        else if (!isOfThisCluster || known!.PeerUrl != calling.PeerUrl || hasMovedFromHere)
             machine.News.Addresses.Note(calling.PeerUrl, calling.Name);
         return response;
     }
@@ -51,29 +52,19 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
     private bool Counts(RecordedMachine known, ClusterRecord record) =>
         machine.Running is not { Ready.IsCompleted: true, Machines: var roll } || roll.Applied?.Revision != record.Revision || roll.Counts(known);
 
-    /// <summary>The caller may have become another cluster, which only its answer shows.</summary>
-    private void NoteMove(RecordedMachine calling, bool isAllowed)
+    /// <summary>The process at the recorded address is the member. The address that a call comes from says nothing behind NAT, unless nobody answers there.</summary>
+    private async Task<bool> HasOriginalAsync(RecordedMachine known, JoinRequest request, string from, CancellationToken cancellation)
     {
-        if (isAllowed)
-            machine.News.MovedTo = calling.PeerUrl;
-        machine.News.Addresses.Note(calling.PeerUrl, calling.Name);
-    }
-
-    private void NoteClaim(Claim claim, JoinRequest request, JoinResponse response)
-    {
-        if (!claim.IsMove && response.Record.Ca is not null && !request.Claim.IsPassedOn)
-            machine.News.Claims.Note(claim.Succession.ClusterId, claim with { IsPassedOn = true });
-    }
-
-    /// <summary>The process at the recorded address is the member. The address that a call comes from says nothing behind NAT.</summary>
-    private async Task<bool> HasOriginalAsync(RecordedMachine known, JoinRequest request, bool isOwnKey, CancellationToken cancellation)
-    {
-        if (isOwnKey)
+        if (known.Name == machine.Options.Member.Name)
             return known.PeerUrl == machine.PeerUrl;
-        if (machine.Running?.Addresses.ConnectedSince(known.Name) is null)
+        bool isConnected = machine.Running?.Addresses.ConnectedSince(known.Name) is not null;
+        bool mayStray = known.PeerUrl == request.Machine.PeerUrl && IPAddress.TryParse(EtcdUrl.Parse(known.PeerUrl).Host, out IPAddress? recorded) && $"{recorded}" != from;
+        if (!isConnected && !mayStray)
             return false;
         Answer? there = await OtherMachines.GreetAsync(known.PeerUrl, CallingBackTimeout, cancellation);
-        return there is not null && known.HasKey(there.Key) && there.Process != request.Process;
+        if (there is null && mayStray)
+            machine.News.Strays.Note(known.Name, from);
+        return isConnected && there is not null && known.HasKey(there.Key) && there.Process != request.Process;
     }
 
     private string NoteClone(RecordedMachine known, JoinRequest request, string caller)

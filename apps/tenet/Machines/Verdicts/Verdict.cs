@@ -1,3 +1,5 @@
+using Tenet.Protocol.Tenetpb;
+
 namespace Tenet.App.Machines;
 
 /// <summary>What a machine is to its cluster. Only a member runs.</summary>
@@ -6,17 +8,17 @@ internal enum Standing
     Member,
     Removed,
 
-    /// <summary>Another cluster has the identity of this machine's.</summary>
+    /// <summary>A later cluster has taken the place of this machine's, or the operator has given it up.</summary>
     Superseded,
 
-    /// <summary>Only the machine is superseded: another one is its member.</summary>
-    Clone,
+    /// <summary>It must not run as things are. That is never stored, so each start is judged anew.</summary>
+    Refused,
 }
 
 /// <param name="Standing">The result.</param>
 /// <param name="Reason">One line that says why, and what to do.</param>
-/// <param name="Claim">What it rests on, if a witness that answers later may still refute that.</param>
-internal sealed record Verdict(Standing Standing, string Reason, Claim? Claim = null)
+/// <param name="Succession">What has superseded the cluster; null in the files of older versions.</param>
+internal sealed record Verdict(Standing Standing, string Reason, RecordedSuccession? Succession = null)
 {
     private const string WayBack = "move its data away, and run 'tenet join'";
 
@@ -25,15 +27,23 @@ internal sealed record Verdict(Standing Standing, string Reason, Claim? Claim = 
     public static Verdict Removed { get; } =
         new(Standing.Removed, $"this machine was removed from its cluster, or its disk is from before a change of its keys. To bring it back, {WayBack}. 'tenet reset' deletes its keys and data");
 
-    public static Verdict Superseded(Claim? claim) => new(Standing.Superseded, $"the cluster was restored without this machine, or a standby or force-new-cluster has taken over: {WayBack}", claim);
-
-    public static Verdict Drill(string production) => new(
-        Standing.Superseded,
-        $"this cluster was made to replace the one at {production}, which was not lost. To make this machine a member there, {WayBack}. "
-            + "For a drill, run 'tenet reset' and 'tenet init --copy'. Only if this one has the data that counts, stop the other cluster for good, and delete the file 'superseded' in pki-dir");
+    public static Verdict Superseded(RecordedSuccession? by)
+    {
+        string cause = by switch
+        {
+            { IsGivingUp: true } => "the cluster was ended with 'tenet give-up'",
+            { StandbyKey.Length: > 0 } => "a standby has taken over from this machine's cluster",
+            _ => "the cluster was restored without this machine, or force-new-cluster has dropped it",
+        };
+        return new(Standing.Superseded, $"{cause}. To join the other cluster, {WayBack}. If this one has the data that counts, run 'tenet overrule'", by);
+    }
 
     public static Verdict CloneOf(string original) => new(
-        Standing.Clone,
+        Standing.Refused,
         $"this machine is a clone of the member that runs at {original}. Run 'tenet reset' here. "
             + "If it is to take that machine's place, stop that one for good, and run 'tenet init --host ADDRESS' here");
+
+    public static Verdict ForcedBeside(string serving) => new(
+        Standing.Refused,
+        $"force-new-cluster would replace a cluster that still serves at {serving}. Take that line out of the configuration, or stop all other members first");
 }

@@ -24,7 +24,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     private readonly ConcurrentDictionary<string, bool> _ownUrls = new();
 
     private readonly Recent<string, bool> _askedLately = new(clock, TimeSpan.FromMinutes(1));
-    private readonly bool _wasOff = machine.Witness.Served.HasEndedBefore(clock.GetUtcNow() - ListeningTime);
+    private readonly bool _wasOff = machine.LastLeader.IsRecent == false;
     private HashSet<(string Url, long? ConnectedSince)> _connections = [];
     private bool _hasServingPeer;
 
@@ -64,11 +64,13 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
 
     public Task AskAllAsync() => AskAsync(All, [], Verdict.Member);
 
-    public Task AskAbsentAsync() => AskAsync(own => machine.Connected is null ? All(own) : Unsettled(own), [], Verdict.Member);
+    /// <summary>A machine that does not answer at its own address goes on calling, so that its peers can say where it is.</summary>
+    public Task AskAbsentAsync() => AskAsync(own => machine.Connected is null || !_ownUrls.ContainsKey(machine.PeerUrl) ? All(own) : Unsettled(own), [], Verdict.Member);
 
     public Task AskFormerAsync() => machine.Running is null ? Task.CompletedTask : AskAsync(Former, [], Verdict.Member);
 
-    public Task AskCallersAsync() => AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Claims.All.Values], Verdict.Member);
+    /// <summary><c>tenet give-up</c> stores its verdict while the member runs.</summary>
+    public Task AskCallersAsync() => AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Heard.All.Values], StoredVerdict.Read(machine.Files));
 
     /// <summary>The member ends also if the verdict cannot be stored.</summary>
     public void End(Verdict verdict)
@@ -105,15 +107,15 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
         }
     }
 
-    private async Task AskAsync(Func<ClusterRecord, IEnumerable<string>> choose, Claim[] heard, Verdict stored)
+    private async Task AskAsync(Func<ClusterRecord, IEnumerable<string>> choose, RecordedSuccession[] heard, Verdict stored)
     {
         if (machine.Record is not { } own)
             return;
         string[] urls = [.. choose(own).Except(_ownUrls.Keys)];
-        if (urls.Length == 0 && heard.Length == 0)
+        if (urls.Length == 0 && heard.Length == 0 && stored.Succession is null)
             return;
         Evidence evidence = await new Inquiry(machine, own, clock, cancellation).GatherAsync(urls, heard, stored);
-        machine.News.Rivals.Forget(urls.Where(url => evidence.Disputes.All(dispute => dispute.Source?.Url != url)));
+        machine.News.Rivals.Forget(urls.Except(evidence.RivalUrls));
         Act(evidence);
     }
 
@@ -125,19 +127,27 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
                 End(verdict);
             if (Ended.IsCompleted)
                 return;
-            StoredVerdict.Write(machine.Files, Verdict.Member);
-            foreach (Dispute refuted in evidence.Disputes.Where(static dispute => !dispute.IsOursLater && dispute.Testimonies.Contains(Testimony.Refutes)))
-                machine.News.Refuted.Note(refuted.Theirs!.Succession.ClusterId, Testimony.Refutes);
-            foreach (Answer rival in evidence.Disputes.Select(static dispute => dispute.Source).OfType<Answer>())
-                machine.News.Rivals.Note(rival.Url, rival.Response.Machine?.Name ?? "");
+            foreach (string url in evidence.RivalUrls)
+                machine.News.Rivals.Note(url, true);
+            foreach (Successor later in evidence.Successors)
+                Remember(later, VerdictRule.GoesOnBeside(later, evidence)!.Value);
+            if (evidence.Stored != Verdict.Member)
+                StoredVerdict.Write(machine.Files, Verdict.Member);
             foreach (Answer peer in evidence.Peers.Where(static peer => peer.KnowsCaller))
                 Learn(peer, evidence.Own);
         }
     }
 
+    /// <summary>A cluster decides once, so no later election or restart stops it.</summary>
+    private void Remember(Successor later, Beside why)
+    {
+        if (why != Beside.Undecided && why >= machine.Beside.GetValueOrDefault(later.Succession.ClusterId))
+            machine.GoOnBeside(later.Succession.ClusterId, why);
+    }
+
     private void Learn(Answer peer, ClusterRecord own)
     {
-        _hasServingPeer |= !peer.Response.IsWaiting;
+        _hasServingPeer |= !peer.Response.IsWaiting || peer.HadLeader;
         if (peer.Process == machine.Process)
             _ownUrls[peer.Url] = true;
         if (peer.Revision > own.Revision)

@@ -3,61 +3,59 @@ using Tenet.Server.Features.Pki;
 
 namespace Tenet.App.Machines;
 
-/// <summary>Gives the verdict, at the start and while the member runs (docs/spec/verdict.md). It is a pure function.</summary>
+/// <summary>Gives the verdict, at the start and while the member runs (docs/spec/verdict.md). It is a pure function, and an earlier cluster is no input.</summary>
 internal static class VerdictRule
 {
     public static Verdict Of(Evidence evidence)
     {
-        if (Stays(evidence))
+        if (evidence.Stored is { Standing: Standing.Superseded, Succession: null })
             return evidence.Stored;
-        if (evidence.Disputes.Select(dispute => Lost(dispute, evidence)).FirstOrDefault(static lost => lost is not null) is { } superseded)
-            return superseded;
-        if (evidence.Peers.Any(peer => ShowsSuccession(peer, evidence)))
-            return Verdict.Superseded(null);
+        if (evidence.Successors.FirstOrDefault(later => GoesOnBeside(later, evidence) is null) is { } winner)
+            return winner.MovedTo is { } moved ? Verdict.CloneOf(moved) : Verdict.Superseded(winner.Succession);
         if (evidence.Original is { } original)
             return Verdict.CloneOf(original);
-        return IsRemoved(evidence) ? Verdict.Removed : Verdict.Member;
+        if (IsRemoved(evidence))
+            return Verdict.Removed;
+        return evidence.WouldForce && evidence.Peers.FirstOrDefault(static peer => peer.Serves) is { } serving ? Verdict.ForcedBeside(serving.Url) : Verdict.Member;
     }
 
-    /// <summary>Silence changes nothing: systemd repeats the start, also while the other side is down.</summary>
-    private static bool Stays(Evidence evidence) => evidence.Stored.Standing is Standing.Superseded or Standing.Clone
-        && !evidence.Disputes.Any(dispute => dispute.Theirs is { } claim && claim == evidence.Stored.Claim && IsRefuted(dispute));
-
-    private static bool IsRefuted(Dispute dispute) => dispute.Testimonies.Contains(Testimony.Refutes) && !dispute.Testimonies.Contains(Testimony.Confirms);
-
-    /// <returns>Null if this cluster goes on.</returns>
-    private static Verdict? Lost(Dispute dispute, Evidence evidence)
+    /// <returns>Null if this cluster stops. <see cref="Beside.Undecided"/> if it goes on for now.</returns>
+    public static Beside? GoesOnBeside(Successor later, Evidence evidence)
     {
-        // Both have served side by side. Of two that were made from a third, either may be the drill, so a person decides.
-        if (IsRefuted(dispute))
-            return dispute.Theirs is null ? Verdict.Drill(dispute.Source!.Url) : null;
-        bool isReplaced = !dispute.IsOursLater && (Stands(dispute, evidence) || ShowsSuccession(dispute.Source, evidence));
-        return isReplaced ? Verdict.Superseded(dispute.Theirs) : null;
+        Beside byPeers = evidence.Peers.Select(peer => peer.Response.Beside.GetValueOrDefault(later.Succession.ClusterId)).DefaultIfEmpty().Max();
+        if (later.Known == Beside.Kept || byPeers == Beside.Kept)
+            return Beside.Kept;
+        if (later.Succession.IsGivingUp || later.HasContinuedArchive)
+            return null;
+
+        // A standby that is still in this cluster has not taken over. A copy of its disk has.
+        if (StandbyOf(later, evidence) is { } standby)
+            return evidence.Peers.Any(peer => standby.HasKey(peer.Key)) ? Beside.Kept : null;
+        if (byPeers == Beside.Heard || evidence.Peers.Any(static peer => peer.HadLeader))
+            return Beside.Heard;
+
+        // systemd repeats the start, also while the other side is down. So only a peer that runs can take a verdict back.
+        if (evidence.Stored.Succession?.ClusterId == later.Succession.ClusterId)
+            return null;
+        if (later.Known == Beside.Heard || evidence.HadLeader == true)
+            return Beside.Heard;
+        return evidence.HadLeader is null ? Beside.Undecided : null;
     }
 
-    /// <summary>A cluster that serves yields only to a majority, because one machine may have been down during a drill.</summary>
-    private static bool Stands(Dispute dispute, Evidence evidence)
+    /// <summary>A machine that was off may know the standby only from its peers.</summary>
+    private static RecordedMachine? StandbyOf(Successor later, Evidence evidence)
     {
-        int voters = evidence.Own.Machines.Count(static machine => machine is { Standby: false, AwaitedUntil: 0 });
-        int allowing = dispute.Testimonies.Count(static testimony => testimony == Testimony.Allows);
-        return dispute.Testimonies.Contains(Testimony.Confirms) || allowing > (evidence.HasLeader ? voters / 2 : 0);
+        ClusterRecord newest = evidence.Peers.Where(static peer => peer.KnowsCaller).Select(static peer => peer.Response.Record).Prepend(evidence.Own).MaxBy(static record => record.Revision)!;
+        return later.Succession.StandbyKey.Length == 0 ? null : newest.MachineWith(later.Succession.StandbyKey, null);
     }
-
-    /// <summary>Older versions neither record a succession nor testify. It then shows only in the revision that a peer's address answers with.</summary>
-    private static bool ShowsSuccession(Answer? answer, Evidence evidence) =>
-        answer is { KnowsCaller: false } && IsFarAhead(answer, evidence.Own) && RecordedAt(answer, evidence) is { } machine && (machine.Standby || !evidence.HasLeader);
-
-    private static bool IsFarAhead(Answer answer, ClusterRecord own) => answer.Revision > own.Revision + Successions.Revisions / 2;
 
     /// <summary>The newest record decides. A member that is connected has not removed this one, even if it does not know its key yet.</summary>
     private static bool IsRemoved(Evidence evidence)
     {
-        bool Counts(Answer peer) => peer.KnowsCaller || (!peer.IsConnected && RecordedAt(peer, evidence) is not null && !IsFarAhead(peer, evidence.Own));
+        bool Counts(Answer peer) => peer.KnowsCaller || (!peer.IsConnected && evidence.Own.Machines.Any(machine => machine.PeerUrl == peer.Url));
         Answer? newest = evidence.Peers.Where(Counts).MaxBy(static peer => (peer.Revision, peer.KnowsCaller));
         if (newest is { KnowsCaller: true } && newest.Revision >= evidence.Own.Revision)
             return false;
         return newest?.Revision > evidence.Own.Revision || evidence.Stored.Standing == Standing.Removed;
     }
-
-    private static RecordedMachine? RecordedAt(Answer answer, Evidence evidence) => evidence.Own.Machines.FirstOrDefault(machine => machine.PeerUrl == answer.Url);
 }

@@ -17,4 +17,7 @@ internal interface IMachineSecrets
     /// may have applied their entries to this member's data.
     /// </summary>
     Task Compared { get; }
+
+    /// <summary>True if a restore or a take-over on this machine has replaced that cluster.</summary>
+    bool HasReplaced(ulong cluster);
 }

@@ -11,6 +11,13 @@ internal static class Successions
     private const int CountMax = 16;
     private const int FormerUrlsMax = 32;
 
+    /// <summary>Tells a cluster from all others with its CA; 0 for the first.</summary>
+    public static ulong LastId(this IReadOnlyList<RecordedSuccession> successions) => successions is [.., var last] ? last.ClusterId : 0;
+
+    /// <summary>Gets the succession with which the other cluster has replaced this one; null if it does not descend from this one.</summary>
+    public static RecordedSuccession? FirstAfter(IReadOnlyList<RecordedSuccession> own, IReadOnlyList<RecordedSuccession> other) =>
+        other.SkipWhile(one => own.Count > 0 && one.ClusterId != own.LastId()).Skip(own.Count > 0 ? 1 : 0).FirstOrDefault();
+
     /// <summary>All of the earlier record stays, except its tokens and machines. An interrupted command may repeat this on its own result.</summary>
     public static ClusterRecord After(ClusterRecord earlier, RecordedMachine founder, RecordedSuccession succession)
     {
