@@ -84,6 +84,7 @@ long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='ben
 long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
 long credentials     240s  project=Interop needs='native etcd' tests='.Setup.CredentialTests. .Setup.SecretTests.' reads='docs/operations/credentials.md eng/get-released.sh'
 long lost-clusters   240s  project=Interop needs='native etcd s3 faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
+long refusals        150s  project=Interop needs=native tests=.Setup.RefusalTests.
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
 # The released tenetctl gives its first renewal five seconds, and spends them in the JIT compiler on a busy machine.
 long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh alone=yes

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Tenet.Interop.Tests.Processes;
 
@@ -31,11 +32,24 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     /// <summary>Runs a command that ends by itself: with <c>--no-start</c>, or with a refusal.</summary>
     public Task<ToolResult> SetUpAsync(params string[] command) => RunAsync("tenet", [command[0], .. Place, "--no-start", .. command[1..]]);
 
-    public async Task RefusesAsync(string expected, params string[] command)
+    /// <summary>A refused command must leave every file as it was. That is not compared while this machine's member writes.</summary>
+    /// <returns>What it has said.</returns>
+    public async Task<string> RefusesAsync(string expected, params string[] command)
     {
+        string[]? before = Member is { HasExited: false } ? null : Files();
         ToolResult result = await SetUpAsync(command);
         Assert.True(result.ExitCode != 0 && result.Errors.Contains(expected, StringComparison.Ordinal), $"{result}");
+        if (before is not null)
+            Assert.Equal(before, Files());
+        return result.Errors;
     }
+
+    /// <summary>All its directories and files, each file with a digest.</summary>
+    public string[] Files() =>
+    [
+        .. Directory.GetFileSystemEntries(_scratch.Path, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+            .Select(static path => File.Exists(path) ? $"{path} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))}" : path),
+    ];
 
     public RunningProgram Start(params string[] command) =>
         Member = RunningProgram.Start(Programs("tenet") with { Variables = Variables }, command is ["take-over" or "overrule", ..] ? command : [command[0], .. Place, .. command[1..]]);
