@@ -65,7 +65,8 @@ internal sealed class Founding(Installation installation, RestoreFlags source, A
         FoundingFiles files = new(Staged.Options.Member, _environment);
         _alone = files.Alone(files.Begin());
         _mark = new(ClusterFounding.FromOptions(_alone)!.ClusterId, _alone.InitialClusterToken + (source.Order == SetupOrder.Init ? "" : FoundingFiles.RestoreSuffix));
-        _attempt = installation.Machine.Files.Mark is { } stored && stored.Token.StartsWith(_alone.InitialClusterToken, StringComparison.Ordinal) ? stored.ClusterId : 0;
+        PkiDirectory stored = installation.Machine.Files;
+        _attempt = stored.Text(MachineLayout.Mark)?.Contains(_alone.InitialClusterToken, StringComparison.Ordinal) == true ? stored.Mark!.ClusterId : 0;
         keys ??= IsCopy ? null : Staged.Files.Read(MachineLayout.ArchiveKeys);
         installation.StageKeys(keys ?? Encoding.ASCII.GetBytes(Convert.ToBase64String(SecureRandom.Bytes(KeyBytes)) + "\n"));
     }

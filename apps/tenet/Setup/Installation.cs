@@ -35,7 +35,7 @@ internal sealed class Installation : IDisposable
             ServiceCredentials.Load();
         IsInUse = Service is null && (MachineLock.IsHeld(PkiPath) || (File.Exists(ConfigurationPath) && Stored(ConfigurationPath).IsDatabaseOpen()));
         _lock = IsInUse ? null : Lock(flags.Directory);
-        if (!IsInUse && Directory.Exists(Path.Combine(PkiPath, MachineLayout.Switch)))
+        if (!IsInUse && IsSwitching)
             CompleteSwitchAsync(Stored(File.Exists(_draft.NextPath) ? _draft.NextPath : ConfigurationPath).Member).GetAwaiter().GetResult();
         IsConfigured = File.Exists(ConfigurationPath);
     }
@@ -70,6 +70,8 @@ internal sealed class Installation : IDisposable
     private WrittenPaths Paths => new(_draft.Values, Machine.Options, Service?.Account, _undo);
 
     private Stage Stage => new(OsFileSystem.Instance, PkiPath, Member);
+
+    private bool IsSwitching => Directory.Exists(Path.Combine(PkiPath, MachineLayout.Switch));
 
     private bool HasOtherPaths => Service is not null && !SystemdService.IsConfigured(ConfigurationPath, Paths);
 
@@ -194,10 +196,17 @@ internal sealed class Installation : IDisposable
         if (_former is not null && !IsConfigured && !(_former.IsFounding && File.Exists(ConfigurationPath + BeforeCopy)))
             WholeFile.Write(OsFileSystem.Instance, ConfigurationPath + BeforeCopy, File.ReadAllBytes(ConfigurationPath));
         SaveServiceFiles();
+        try
+        {
+            await AsMemberAsync(Stage.Decide);
+        }
+        finally
+        {
+            // A switch that is decided is never taken back. After a failure, the next command finishes it.
+            if (IsSwitching)
+                _undo.Clear();
+        }
 
-        // After a failure from here on, the next command finishes the switch or cleans up.
-        _undo.Clear();
-        await AsMemberAsync(Stage.Decide);
         await CompleteSwitchAsync(Member);
         _draft.Reload();
     }
@@ -230,7 +239,7 @@ internal sealed class Installation : IDisposable
     /// <summary>Says where the keys and the settings of the machine's earlier clusters are.</summary>
     public string WhatIsKept()
     {
-        string[] keys = [.. Directory.GetFiles(PkiPath, $"{MachineLayout.ArchiveKeys}.*").Where(static path => char.IsAsciiDigit(path[^1])).Order(StringComparer.Ordinal)];
+        string[] keys = [.. ResetCommand.Entries(PkiPath, $"{MachineLayout.ArchiveKeys}.*").Where(static path => char.IsAsciiDigit(path[^1]))];
         return (keys.Length > 0 ? $"This machine's former backup keys are kept in {string.Join(", ", keys)}.\n" : "")
             + (File.Exists(ConfigurationPath + BeforeCopy) ? $"This machine's former settings are in {ConfigurationPath}{BeforeCopy}.\n" : "");
     }

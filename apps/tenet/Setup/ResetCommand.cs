@@ -81,7 +81,7 @@ internal sealed class ResetCommand(FlagSet flags)
     }
 
     /// <summary>The pattern <c>name.*</c> also finds <c>name</c>.</summary>
-    private static string[] Entries(string? directory, string pattern) =>
+    public static string[] Entries(string? directory, string pattern) =>
         Directory.Exists(directory) ? [.. Directory.GetFileSystemEntries(directory, pattern).Order(StringComparer.Ordinal)] : [];
 
     private static async Task CheckAsync(Installation installation, string[] paths, Invocation invocation)

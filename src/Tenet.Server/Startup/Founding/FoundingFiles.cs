@@ -37,6 +37,9 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     public void Finish()
     {
         _files.DeleteDirectory(InData(DataFiles.Staging));
+
+        // A killed 'tenet init' may have left a copy of the token.
+        _files.DeleteDirectory(InData(DataFiles.Setup));
         WholeFile.Delete(_files, InData(DataFiles.FoundingToken));
     }
 
