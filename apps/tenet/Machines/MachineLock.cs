@@ -29,7 +29,7 @@ internal static class MachineLock
             : $"another process runs on {pkiDirectory} and {member.DataDirectory}, perhaps in another container. Stop one of the two");
     }
 
-    private static bool IsLocked(string path)
+    public static bool IsLocked(string path)
     {
         using IFile? file = File.Exists(path) ? OsFileSystem.Instance.Open(path, FileOpenMode.Existing, FileAccess.Read) : null;
         return file?.TryLock(FileLockKind.Flock, exclusive: false) == false;

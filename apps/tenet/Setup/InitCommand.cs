@@ -46,7 +46,7 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
         installation.Open(OwnAddress.Find, isAnew: _source.Order == SetupOrder.Copy);
         ILog log = OfflineCommands.Log(invocation);
 
-        SetupFacts facts = await installation.FactsAsync(_source.Order, keys, interruption.Token) with { AssumesStopped = _source.AssumesStopped };
+        SetupFacts facts = installation.Facts(_source.Order, keys) with { AssumesStopped = _source.AssumesStopped };
         ArchiveHandover? archive = null;
         if (SetupDecision.Of(facts) is SetupStep.ReadArchive)
         {
@@ -70,7 +70,7 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
                 break;
             case var step:
                 Founding founding = new(installation, _source, archive, log, interruption.Token);
-                await StageAsync(installation, step, founding, keys, interruption.Token);
+                await StageAsync(installation, step, founding, keys);
                 await installation.SwitchAsync(interruption.Token);
                 remarks = founding.Remarks;
                 break;
@@ -81,10 +81,10 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
         return await new FirstStart(installation, _setup, invocation, runMember).RunAsync(said + NextSteps(installation.Machine) + WhatToKeep(installation.Machine));
     }
 
-    private async Task StageAsync(Installation installation, SetupStep step, Founding founding, byte[]? keys, CancellationToken cancellation)
+    private async Task StageAsync(Installation installation, SetupStep step, Founding founding, byte[]? keys)
     {
         await using FileStream? snapshot = _source.OpenSnapshot();
-        await installation.BeginAsync(step, cancellation);
+        await installation.BeginAsync(step);
         await installation.AsMemberAsync(() => founding.Name(keys));
         installation.OnRefusal(founding.ReleaseArchive);
         if (step is not SetupStep.Found)

@@ -33,7 +33,7 @@ internal sealed class Installation : IDisposable
         Service = SystemdService.For(flags.Directory);
         if (Service is not null)
             ServiceCredentials.Load();
-        IsInUse = Service is null && (MachineLock.IsHeld(PkiPath) || (File.Exists(ConfigurationPath) && Stored(ConfigurationPath).IsDatabaseOpen()));
+        IsInUse = Service is null && (File.Exists(ConfigurationPath) ? Stored(ConfigurationPath).Runs : MachineLock.IsHeld(PkiPath));
         _lock = IsInUse ? null : Lock(flags.Directory);
         if (!IsInUse && IsSwitching)
             CompleteSwitchAsync(Stored(File.Exists(_draft.NextPath) ? _draft.NextPath : ConfigurationPath).Member).GetAwaiter().GetResult();
@@ -111,13 +111,13 @@ internal sealed class Installation : IDisposable
     }
 
     /// <summary>Writes nothing.</summary>
-    public async Task<SetupFacts> FactsAsync(SetupOrder order, byte[]? keys, CancellationToken cancellation)
+    public SetupFacts Facts(SetupOrder order, byte[]? keys)
     {
         // The service can be stopped, unless its data would be found in another place afterwards.
         bool canStop = Service is not null && !SystemdService.HasEnded && (_former is null || !Place.HasLog || Place.HasDirectoriesOf(_former));
         return Place.Facts(order, _flags.Directory, _former, keys) with
         {
-            Runs = IsInUse || (!canStop && _former is not null && await _former.RunsAsync(cancellation)),
+            Runs = IsInUse || (!canStop && _former is { Runs: true }),
             Changes = _draft.Changes.Count > 0 || HasOtherPaths || HasNewCredentials || _flags.NamesPeers,
         };
     }
@@ -150,7 +150,7 @@ internal sealed class Installation : IDisposable
     public void OnRefusal(Action step) => _undo.Push(() => AsMemberAsync(step).GetAwaiter().GetResult());
 
     /// <summary>Stops the service, which has no data to serve, and opens the stage.</summary>
-    public async Task BeginAsync(SetupStep step, CancellationToken cancellation)
+    public async Task BeginAsync(SetupStep step)
     {
         if (_former is not null && Service is not null)
         {
@@ -159,7 +159,7 @@ internal sealed class Installation : IDisposable
             SystemdService.Stop();
         }
 
-        await RequireIdleAsync(cancellation);
+        RequireIdle();
         Place.RequireFreePorts(null);
         await PrepareAsync();
         OnRefusal(Stage.Discard);
@@ -192,7 +192,7 @@ internal sealed class Installation : IDisposable
     public async Task SwitchAsync(CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        await RequireIdleAsync(cancellation);
+        RequireIdle();
         if (_former is not null && !IsConfigured && !(_former.IsFounding && File.Exists(ConfigurationPath + BeforeCopy)))
             WholeFile.Write(OsFileSystem.Instance, ConfigurationPath + BeforeCopy, File.ReadAllBytes(ConfigurationPath));
         SaveServiceFiles();
@@ -222,7 +222,7 @@ internal sealed class Installation : IDisposable
         StageConfiguration();
         if (_draft.Changes.Count > 0 || HasOtherPaths || HasNewCredentials)
         {
-            Place.RequireFreePorts(await _former!.RunsAsync(cancellation) ? _former : null);
+            Place.RequireFreePorts(Service is not null && !SystemdService.HasEnded ? _former : null);
             await PrepareAsync();
             if (_draft.Changes.ContainsKey("backup-url") || HasNewCredentials || (HasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite)))
                 await RequireArchiveAsync(Machine, mustBeOwn: true, cancellation);
@@ -300,9 +300,9 @@ internal sealed class Installation : IDisposable
     }
 
     /// <summary>A member may have started since the decision, and got data from its peers.</summary>
-    private async Task RequireIdleAsync(CancellationToken cancellation)
+    private void RequireIdle()
     {
-        if (MachineLock.IsHeld(PkiPath) || (_former is not null && await _former.RunsAsync(cancellation)))
+        if (Place.Runs || _former is { Runs: true })
             throw new Refusal.StillRuns().ToException();
         if (Place.HasServed)
             throw new Refusal.HasData(Member.MemberDirectory).ToException();

@@ -48,7 +48,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         using Interruption interruption = new(invocation.Cancellation);
         using Installation installation = new(_setup);
         installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null));
-        SetupFacts facts = await installation.FactsAsync(SetupOrder.Join, null, interruption.Token);
+        SetupFacts facts = installation.Facts(SetupOrder.Join, null);
         if (SetupDecision.Of(facts) is SetupStep.AskCluster)
             facts = facts with { IsConfirmed = await BelongsAsync(installation.Machine.Files, token, interruption.Token) };
         switch (SetupDecision.Of(facts))
@@ -56,7 +56,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
             case Refusal refusal:
                 throw refusal.ToException();
             case SetupStep.Join join:
-                await installation.BeginAsync(join, interruption.Token);
+                await installation.BeginAsync(join);
                 await installation.AsMemberAsync(() => JoinAsync(installation, token, interruption.Token));
                 await installation.StageSettingsAsync();
                 await installation.RequireArchiveAsync(installation.Staged, mustBeOwn: _setup.Given().ContainsKey("backup-url"), interruption.Token);

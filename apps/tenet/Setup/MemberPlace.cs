@@ -2,7 +2,6 @@ using System.Text;
 using Tenet.App.Machines;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
-using Tenet.Foundation.Net;
 using Tenet.Foundation.Text;
 using Tenet.Hosting;
 using Tenet.Server;
@@ -14,8 +13,6 @@ namespace Tenet.App.Setup;
 /// <summary>What a member takes on its machine, its directories and its ports, and whether it can move to others.</summary>
 internal sealed class MemberPlace(Machine machine)
 {
-    private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
-
     public MemberOptions Member => machine.Options.Member;
 
     public bool HasLog => WriteAheadLog.Exists(OsFileSystem.Instance, Member.EffectiveWalDirectory);
@@ -26,6 +23,11 @@ internal sealed class MemberPlace(Machine machine)
     public bool IsFounding => Token is not null;
 
     public bool HasServed => HasLog && !IsFounding;
+
+    public bool IsDatabaseOpen => MachineLock.IsLocked(Member.BackendPath);
+
+    /// <summary>An older version locks only its database. While it waits for one, its ports are in the way.</summary>
+    public bool Runs => MachineLock.IsHeld(machine.Files[""]) || IsDatabaseOpen;
 
     private string? Token => WholeFile.Read(OsFileSystem.Instance, Path.Combine(Member.DataDirectory, DataFiles.FoundingToken)) is { } token ? Encoding.ASCII.GetString(token) : null;
 
@@ -54,26 +56,6 @@ internal sealed class MemberPlace(Machine machine)
             Keys = keys is null ? GivenKeys.None : isInUse && machine.Files.Read(MachineLayout.ArchiveKeys)?.SequenceEqual(keys) == false ? GivenKeys.Conflicting : GivenKeys.Usable,
             HasArchive = machine.Options.Archive is not null,
         };
-    }
-
-    /// <summary>A member that waits for its data has no database open. A port that is taken proves nothing, so the listener must show who it is.</summary>
-    public async Task<bool> RunsAsync(CancellationToken cancellation)
-    {
-        if (IsDatabaseOpen())
-            return true;
-        if (machine.Files.Record is not { } record || machine.Options.ListenPeerUrls.FirstOrDefault(static url => !url.IsSocketFile) is not { } url)
-            return false;
-        string host = url.Host is "0.0.0.0" or "::" ? "127.0.0.1" : url.Host;
-        try
-        {
-            Uri address = new UriBuilder(url.Scheme, host, url.PortNumber() ?? 0).Uri;
-            return OwnAddress.IsOwn(host)
-                && await JoinConnection.CallAsync(Outgoing.Direct, address, null, AskingTimeout, server => Task.FromResult(server.IsOf(record, DateTimeOffset.UtcNow)), cancellation);
-        }
-        catch (IOException)
-        {
-            return false;
-        }
     }
 
     /// <param name="running">The same member with its former settings, which gives its ports up; null if it does not run.</param>
@@ -112,10 +94,4 @@ internal sealed class MemberPlace(Machine machine)
     }
 
     private static bool IsSame(string path, string other) => Path.GetRelativePath(path, other) == ".";
-
-    public bool IsDatabaseOpen()
-    {
-        using IFile? database = HasDatabase ? OsFileSystem.Instance.Open(Member.BackendPath, FileOpenMode.Existing, FileAccess.Read) : null;
-        return database?.TryLock(FileLockKind.Flock, exclusive: false) == false;
-    }
 }

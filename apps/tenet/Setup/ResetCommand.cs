@@ -26,18 +26,19 @@ internal sealed class ResetCommand(FlagSet flags)
             Group = CommandGroups.Machines,
             CheckArguments = static arguments => arguments.Count > 0 ? "reset takes no arguments" : null,
         };
-        command.Run = new ResetCommand(command.Flags).RunAsync;
+        ResetCommand reset = new(command.Flags);
+        command.Run = invocation => Task.FromResult(reset.Run(invocation));
         return command;
     }
 
-    private async Task<int> RunAsync(Invocation invocation)
+    private int Run(Invocation invocation)
     {
         using Installation installation = new(_setup);
         if (installation.IsConfigured)
             installation.Open(OwnAddress.Find);
         string[] paths = [.. PathsOf(installation).Distinct().Where(Path.Exists)];
         if (installation.IsConfigured)
-            await CheckAsync(installation, paths, invocation);
+            Check(installation, paths, invocation);
         else if (paths.Length > 0 && installation.Service is not null && !SystemdService.HasEnded)
             throw new IOException($"nothing was deleted, because tenet.service runs without {installation.ConfigurationPath}. Stop it first");
         if (paths.Length > 0 && !_yes.Value)
@@ -84,9 +85,9 @@ internal sealed class ResetCommand(FlagSet flags)
     public static string[] Entries(string? directory, string pattern) =>
         Directory.Exists(directory) ? [.. Directory.GetFileSystemEntries(directory, pattern).Order(StringComparer.Ordinal)] : [];
 
-    private static async Task CheckAsync(Installation installation, string[] paths, Invocation invocation)
+    private static void Check(Installation installation, string[] paths, Invocation invocation)
     {
-        if (installation.IsInUse || installation.Place.IsDatabaseOpen() || (installation.Service is null && await installation.Place.RunsAsync(invocation.Cancellation)))
+        if (installation.IsInUse || installation.Place.IsDatabaseOpen)
         {
             string how = installation.Service is null ? "" : " with 'systemctl stop tenet'";
             throw new IOException($"nothing was deleted, because the member runs. Remove it with 'tenetctl member remove'. If its whole cluster is to end, stop it{how}");
