@@ -541,10 +541,10 @@ class Operator:
             for voter in voters:
                 voter.await_exit(1, "superseded")
             self.overrule(voters)
-        self.go_on_beside([clone])
-        clone.scrap()
         standby.start()
         cluster.standby = standby
+        self.go_on_beside([clone])
+        clone.scrap()
 
     def rehearse(self, how, standby):
         """A cloned VM has the standby's IP address until somebody changes it."""

@@ -70,7 +70,11 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     public Task AskFormerAsync() => machine.Running is null ? Task.CompletedTask : AskAsync(Former, [], Verdict.Member);
 
     /// <summary><c>tenet give-up</c> stores its verdict while the member runs.</summary>
-    public Task AskCallersAsync() => AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Heard.All.Values], StoredVerdict.Read(machine.Files));
+    public Task AskCallersAsync()
+    {
+        Verdict ordered = StoredVerdict.Read(machine.Files) is { Succession.IsGivingUp: true } stored ? stored : Verdict.Member;
+        return AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Heard.All.Values], ordered);
+    }
 
     /// <summary>The member ends also if the verdict cannot be stored.</summary>
     public void End(Verdict verdict)
