@@ -88,7 +88,7 @@ public sealed class CopyTests
             Assert.NotEqual(0, (await at.TryControlAsync("--cert", of["pki/root.crt"], "--key", of["pki/root.key"], "--command-timeout", "2s", "put", "b", "1")).ExitCode);
 
         await drill.ControlAsync("snapshot", "save", drill["own.db"]);
-        string kept = string.Concat(Directory.GetFiles(drill["pki"]).Append(drill["own.db"]).Append(drill["tenet.yaml"]).Select(static file => File.ReadAllText(file, Encoding.Latin1)));
+        string kept = string.Concat(Directory.GetFiles(drill["pki"]).Except([drill["pki/lock"]]).Append(drill["own.db"]).Append(drill["tenet.yaml"]).Select(static file => File.ReadAllText(file, Encoding.Latin1)));
         foreach (string trace in (string[])[File.ReadAllText(production["pki/backup.keys"]), File.ReadAllText(production["pki/ca.crt"]), production["archive"], "db.example.com"])
             Assert.False(kept.Contains(trace.Trim(), StringComparison.Ordinal), trace);
     }

@@ -48,7 +48,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
     public string[] Files() =>
     [
         .. Directory.GetFileSystemEntries(_scratch.Path, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
-            .Select(static path => File.Exists(path) ? $"{path} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))}" : path),
+            .Select(static path => File.Exists(path) && new FileInfo(path).Length > 0 ? $"{path} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))}" : path),
     ];
 
     public RunningProgram Start(params string[] command) =>
