@@ -16,7 +16,7 @@ internal static class JoinProtocol
     /// <summary>For the greeting and the request, which come from a party that is not verified yet.</summary>
     public const int ShortBytesMax = 8 * 1024;
 
-    public const int ResponseBytesMax = 2 * RecordChanges.BytesMax;
+    public const int ResponseBytesMax = RecordSize.UsersMax + 2 * RecordSize.OthersMax;
 
     /// <summary>The machine's peer certificate. It may have expired: between known machines, only its key counts.</summary>
     /// <exception cref="FormatException">It is missing or damaged.</exception>

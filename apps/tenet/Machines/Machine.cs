@@ -142,6 +142,7 @@ internal sealed class Machine : IMachine
     public RecordedMachine Entry(RecordedCa ca) => new(Identity())
     {
         Ca = ca.Pin,
+        TakesLargeRecord = true,
         RootKey = Files.PinOf(MachineLayout.RootKey),
         ArchiveKeyIds = { Files.Keys.Ids },
         Settings = { _shared },

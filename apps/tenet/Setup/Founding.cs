@@ -205,7 +205,7 @@ internal sealed class Founding(Installation installation, RestoreFlags source, A
             Remarks.Add("The CA and the certificates are those of the backup's moment. Repeat each later 'tenetctl user revoke', 'ca rotate' and 'ca retire'.");
         if (archived is not null && _read!.Seen.Newest() is null)
             Remarks.Add("The archive has several clusters. The CA and the revocations are the last ones of the restored cluster: repeat those that were made in another.");
-        return newest;
+        return newest is null ? null : AbsentUsers.WithLaterUsers(newest, restored);
     }
 
     /// <returns>Null if the archive's end cannot be read, which may be why an earlier moment is restored.</returns>

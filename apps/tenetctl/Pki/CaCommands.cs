@@ -56,7 +56,7 @@ internal static class CaCommands
     {
         ClusterRecord record = await session.AskAsync(Routes.PkiRotate, new RotateRequest());
         Stopwatch waited = Stopwatch.StartNew();
-        while (record.OldCa is { } old && (old.Users.Count == 0 || MembersOf(record, old).Any()) && waited.Elapsed < MembersTimeout)
+        while (record.OldCa is { } old && ((old.Users.Count == 0 && record.AbsentCas.Count == 0) || MembersOf(record, old).Any()) && waited.Elapsed < MembersTimeout)
         {
             await Task.Delay(Pause, session.Cancellation);
             record = await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest());
@@ -68,8 +68,15 @@ internal static class CaCommands
     private static IEnumerable<string> MembersOf(ClusterRecord record, RecordedCa ca) =>
         record.Machines.Where(machine => machine.Ca == ca.Pin).Select(static machine => machine.Name).Order(StringComparer.Ordinal);
 
-    private static IEnumerable<string> UsersOf(RecordedCa ca) =>
-        ca.Users.Select(user => ca.ShortLived.Any(issued => issued.User == user && issued.Expires < DateTimeOffset.UtcNow.ToUnixTimeSeconds()) ? $"{user} (expired)" : user);
+    private static HashSet<string> ExpiredOf(RecordedCa ca) => [.. ca.ShortLived.Where(static issued => issued.Expires < DateTimeOffset.UtcNow.ToUnixTimeSeconds()).Select(static issued => issued.User)];
+
+    private static IEnumerable<string> UsersOf(RecordedCa ca)
+    {
+        HashSet<string> expired = ExpiredOf(ca);
+        return ca.Users.Select(user => expired.Contains(user) ? $"{user} (expired)" : user);
+    }
+
+    private static IEnumerable<string> AbsentOf(ClusterRecord record) => record.AbsentCas.SelectMany(static ca => ca.Users).Distinct();
 
     private static IEnumerable<(string User, string Serial, long Expires)> CertificatesOf(ClusterRecord record) =>
         from user in RecordedUser.AllOf(record)
@@ -87,7 +94,7 @@ internal static class CaCommands
     {
         if (MembersOf(record, old).Any())
             return $"Next: start {Names(MembersOf(record, old))}. A member that is down gets its new certificates when it returns. If it runs, see 'tenetctl status' and its log.";
-        string[] users = [.. old.Users.Except(record.Ca.Users)];
+        string[] users = [.. old.Users.Except(record.Ca.Users).Except(ExpiredOf(old))];
         return users.Length > 0
             ? $"Next: run 'tenetctl user issue' for {Names(users)}. When the new files are in use, run 'tenetctl ca retire'."
             : "Next: when the users' new files are in use, run 'tenetctl ca retire'.";
@@ -97,6 +104,8 @@ internal static class CaCommands
     {
         foreach ((string user, string serial, long expires) in CertificatesOf(record))
             yield return $"user {PrintedText.Name(user)}: {EndText(expires)}, serial {(serial.Length > 0 ? serial : "not recorded")}";
+        if (AbsentOf(record).Any())
+            yield return $"A restore has removed these users. Their files work again if a restore brings them back: {Names(AbsentOf(record))}.";
         if (WithOldKeys(record).Any())
             yield return $"These machines have their keys from an earlier CA, until they run and all are upgraded: {Names(WithOldKeys(record))}.";
         if (record.OldCa is { } old)
@@ -137,6 +146,7 @@ internal static class CaCommands
                 foreach ((string user, string serial, long expires) in CertificatesOf(record))
                     json.BeginObject().Name("user").Text(user).Name("serial").Text(serial).Name("expires").Text(PkiCalls.TimeText(expires)).EndObject();
                 WriteNames(json.EndArray().Name("old_keys"), WithOldKeys(record));
+                WriteNames(json.Name("absent_users"), AbsentOf(record));
                 json.EndObject();
             },
         };

@@ -47,8 +47,8 @@ internal sealed class IssueCommand(FlagSet flags)
         Permission[] permissions = [.. Permissions(_read, Permission.Types.Type.Read), .. Permissions(_written, Permission.Types.Type.Readwrite)];
         if (_output.Value.Length == 0 && (user.AsSpan().ContainsAny('/', '\\') || user.StartsWith('.')))
             throw new CommandException(ExitCode.BadArguments, "this user's name cannot name a directory: give --output");
-        ClusterRecord record = await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest());
-        RecordedUser recorded = new(record, user);
+        ClusterRecord record = await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest { User = user });
+        var recorded = RecordedUser.Of(record, user);
         long seconds = _lifetime.IsGiven ? (long)Math.Ceiling(_lifetime.Value.TotalSeconds) : recorded.Seconds;
         if (recorded.NeedsStamp && record.Machines.Any(static machine => !machine.Revokes))
             await RequireStampingAsync(session, user);
@@ -59,7 +59,9 @@ internal sealed class IssueCommand(FlagSet flags)
         {
             using ClientFiles files = new(_output.Value.Length > 0 ? _output.Value : user);
             IssueRequest request = new() { User = user, PublicKey = ByteString.CopyFrom(files.PublicKeyOf(user)), Seconds = seconds };
-            IssueResponse issued = await IssueAsync(session, request, mayAdd: permissions.Length > 0);
+            (IssueResponse issued, bool isNew) = await IssueAsync(session, request, mayAdd: permissions.Length > 0);
+            if (!isNew && !_lifetime.IsGiven && recorded.MayBeForgotten)
+                session.Console.Error.Line("warning: these files last as long as the CA. If this user had files that expired, the cluster has forgotten their lifetime: give --valid-for");
             await GrantAsync(session, user, permissions);
             return Written(user, files, files.Write(issued, endpoints), string.Join(',', endpoints));
         }
@@ -109,11 +111,11 @@ internal sealed class IssueCommand(FlagSet flags)
     }
 
     /// <summary>The user is added only after the member has accepted everything else.</summary>
-    private static async Task<IssueResponse> IssueAsync(Session session, IssueRequest request, bool mayAdd)
+    private static async Task<(IssueResponse Issued, bool IsNew)> IssueAsync(Session session, IssueRequest request, bool mayAdd)
     {
         try
         {
-            return await session.AskAsync(Routes.PkiIssue, request);
+            return (await session.AskAsync(Routes.PkiIssue, request), false);
         }
         catch (CallException missing) when (missing.Message == EtcdErrors.UserNameNotFound.Message)
         {
@@ -124,7 +126,7 @@ internal sealed class IssueCommand(FlagSet flags)
         // The role of a deleted user of this name would bring its prefixes back.
         await UnlessAsync(EtcdErrors.RoleNameNotFound, session.AskAsync(Routes.RoleDelete, new AuthRoleDeleteRequest { Role = RoleOf(request.User) }));
         await session.AskAsync(Routes.UserAdd, new AuthUserAddRequest { Name = request.User, Options = new() { NoPassword = true } });
-        return await session.AskAsync(Routes.PkiIssue, request);
+        return (await session.AskAsync(Routes.PkiIssue, request), true);
     }
 
     private static string RoleOf(string user) => $"user:{user}";

@@ -105,7 +105,7 @@ public sealed class CredentialTests(ITestOutputHelper output) : IAsyncLifetime
         await _first.Member!.StopAsync();
         ClusterRecord full = RecordOf(_first);
         full.Revision += 10;
-        full.Ca.EarlierPins.Add(new string('0', RecordChanges.BytesMax));
+        full.Ca.EarlierPins.Add(new string('0', RecordSize.OthersMax));
         byte[] bytes = [0, 0, 0, 0, .. full.ToByteArray()];
         BinaryPrimitives.WriteUInt32BigEndian(bytes, Crc32C.Compute(full.ToByteArray()));
         await File.WriteAllBytesAsync(_first["pki/record"], bytes);

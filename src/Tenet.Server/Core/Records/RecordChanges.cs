@@ -12,8 +12,6 @@ namespace Tenet.Server.Records;
 /// <summary>Reads and changes the cluster's record, both linearizably.</summary>
 internal sealed class RecordChanges(LocalMember member, MemberEnvironment environment, IHealing healing, MemberStore members, MemberRequests requests, FeatureHooks hooks)
 {
-    public const int BytesMax = 256 * 1024;
-
     private const int AttemptsMax = 20;
 
     /// <summary>The record as this member has applied it; null if it has none.</summary>
@@ -86,7 +84,7 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
 
     private static void RequireSpace(ClusterRecord record, ClusterRecord next)
     {
-        if (next.CalculateSize() > Math.Max(BytesMax, record.CalculateSize()))
+        if (RecordSize.OfOthers(next) > Math.Max(RecordSize.OthersMax, RecordSize.OfOthers(record)))
             throw RecordErrors.RecordFull.ToException();
     }
 

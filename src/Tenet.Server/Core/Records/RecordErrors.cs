@@ -11,8 +11,8 @@ internal static class RecordErrors
     /// <summary>A later version has written the cluster's record. Upgrade this member.</summary>
     public static EtcdError RecordTooNew { get; } = new(StatusCode.FailedPrecondition, "the cluster's record is of a later version: upgrade this member");
 
-    /// <summary>The record has the tokens, the machines, and the names of the users with certificates. Revoke tokens, or delete users.</summary>
-    public static EtcdError RecordFull { get; } = new(StatusCode.FailedPrecondition, "the cluster's record is full: revoke tokens, or delete users that have a certificate");
+    /// <summary>Tokens, machines and quotas share 256 KiB of the record. Users do not count.</summary>
+    public static EtcdError RecordFull { get; } = new(StatusCode.FailedPrecondition, "the cluster's record is full: revoke tokens, or delete quotas");
 
     /// <summary>Other changes were first, many times in a row. Nothing has happened. Try again.</summary>
     public static EtcdError RecordBusy { get; } = new(StatusCode.Unavailable, "the cluster's record is changing: try again");

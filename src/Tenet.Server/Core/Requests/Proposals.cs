@@ -53,10 +53,12 @@ internal sealed class Proposals(
             who = new AuthIdentity(AuthView.Root, view.Revision);
         request.Header = HeaderOf(id, who);
 
+        // The member's own alarms carry the cluster's record, which has limits of its own.
+        int bytesMax = context is null && request.Alarm is not null ? int.MaxValue : member.Options.MaxRequestBytes;
         PendingRequest waiter;
         try
         {
-            if (Admission.Encode(request, member.Options.MaxRequestBytes, NoteFor(request, context, who)) is not { IsEmpty: false } data)
+            if (Admission.Encode(request, bytesMax, NoteFor(request, context, who)) is not { IsEmpty: false } data)
                 return EtcdErrors.RequestTooLarge;
             waiter = new(id, request, data, context, startedAt, completions.OnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent };
         }

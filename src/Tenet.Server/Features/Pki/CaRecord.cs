@@ -30,7 +30,10 @@ internal sealed class CaRecord(MemberEnvironment environment, RecordChanges reco
     public async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, CancellationToken cancellation)
     {
         RequireMachine();
-        return await records.ChangeAsync(record => Apply(change, record), RequireKeptAsync, cancellation);
+
+        // The peers are asked once. So another attempt is quicker than the next change of a member that issues without a pause.
+        Task? kept = null;
+        return await records.ChangeAsync(record => Apply(change, record), (record, token) => kept ??= RequireKeptAsync(record, token), cancellation);
     }
 
     /// <summary>A change that takes certificates back. Neither a full record nor another member holds it up.</summary>

@@ -5,12 +5,14 @@ using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.Server.Requests;
+using Tenet.State.Auth;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Features.Pki;
 
 /// <summary>Takes certificates back: on request, and when their user or their member is gone.</summary>
-internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment environment, MemberData data, MemberRequests requests, CaRecord records, MachineRoll machines)
+internal sealed class CertificateRevoker(
+    LocalMember member, MemberEnvironment environment, MemberData data, MemberRequests requests, CaRecord records, MachineRoll machines, ExpiredUsers expired)
     : IUserObserver
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
@@ -24,7 +26,7 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
     public object Inputs => (records.Applied?.Revision, data.Auth.Current, data.Members.Current);
 
     /// <summary>True if the user has certificates of the cluster's CA, as far as this member knows.</summary>
-    public bool HasFiles(string user) => Newest is { } record && UserCertificates.HasFiles(record, user);
+    public bool HasFiles(string user) => Newest is { } record && HasFiles(record, user);
 
     /// <exception cref="RefusalException">There is no such user, or no quorum.</exception>
     public Task RevokeAsync(string user, CancellationToken cancellation)
@@ -33,7 +35,7 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
 
         void Revoke(ClusterRecord record)
         {
-            if (!Exists(user) && !UserCertificates.HasFiles(record, user))
+            if (!Exists(user) && !HasFiles(record, user))
                 throw EtcdErrors.UserNameNotFound.ToException();
             UserCertificates.Revoke(record, user, Now);
         }
@@ -44,8 +46,8 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
     {
         try
         {
-            if (HasFiles(user))
-                await records.RevokeAsync(record => UserCertificates.Tidy(record, name => name != user && Exists(name), Now), member.StoppingToken);
+            if (Newest is { } newest && MayHaveFiles(newest, user))
+                await records.RevokeAsync(record => End(record, user), member.StoppingToken);
         }
         catch (RefusalException refusal)
         {
@@ -54,7 +56,7 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
         }
     }
 
-    /// <summary>The member that has deleted a namesake may have crashed right afterwards, or be an older one.</summary>
+    /// <summary>A new user gets no namesake's files. A restore may have removed that one, or the member that deleted it may have crashed, or be an older one.</summary>
     /// <exception cref="RefusalException">There is no quorum.</exception>
     public async Task BeforeAdditionAsync(string user, CancellationToken cancellation)
     {
@@ -62,7 +64,13 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
             return;
         await requests.Reads.WaitAsync(cancellation);
         if (HasFiles(user) && !Exists(user))
-            await records.RevokeAsync(Tidy, cancellation);
+            await records.RevokeAsync(EndNamesake, cancellation);
+
+        void EndNamesake(ClusterRecord record)
+        {
+            if (!Exists(user))
+                End(record, user);
+        }
     }
 
     /// <summary>Every member does this, because the leader may be an older one. Nothing is asked of the cluster while all is in order.</summary>
@@ -120,7 +128,19 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
         return new UnenforcingMember { Name = other.Name, IsOlder = isOlder };
     }
 
+    private static bool HasFiles(ClusterRecord record, string user) => UserCertificates.HasFiles(record, user) || AbsentUsers.In(record).Contains(user);
+
+    /// <summary>A restored snapshot lacks the later issues. So the first deletion raises the stamp, or <see cref="AbsentUsers.WithLaterUsers"/> would undo it.</summary>
+    private static bool MayHaveFiles(ClusterRecord record, string user) => HasFiles(record, user) || (user != AuthView.Root && record.Successions.LastOrDefault()?.Stamp == record.Stamp);
+
     private bool Exists(string user) => data.Auth.Current.FindUser(user) is not null;
+
+    private void End(ClusterRecord record, string user)
+    {
+        if (MayHaveFiles(record, user))
+            UserCertificates.Revoke(record, user, Now);
+        UserCertificates.Tidy(record, name => name != user && Exists(name), Now);
+    }
 
     private void Tidy(ClusterRecord record)
     {
@@ -132,5 +152,6 @@ internal sealed class CertificateRevoker(LocalMember member, MemberEnvironment e
         record.Machines.Drop(machines.WasRemoved);
         MachineKeys.Readmit(record, addedUrls);
         UserCertificates.Tidy(record, Exists, Now);
+        expired.Forget(record);
     }
 }

@@ -157,7 +157,7 @@ internal sealed class MachineRoll(LocalMember member, IEngineView state, IPeerTr
         record.Tokens.Drop(token => token.Expires + GraceSeconds < Now);
 
         // Nobody can tell whether a user's new files are in use yet. So a CA that has signed for a user is retired only by a person.
-        if (record.OldCa is { Users.Count: 0 } && !MembersOnOldCa(record).Any())
+        if (record.OldCa is { Users.Count: 0 } old && record.AbsentCas.All(absent => absent.Pin != old.Pin) && !MembersOnOldCa(record).Any())
             record.OldCa = null;
         if (record.Ca.Key.KeyId != records.Keys.CurrentId && record.Machines.All(machine => machine.ArchiveKeyIds.Contains(records.Keys.CurrentId)))
             Reseal(record);

@@ -27,6 +27,13 @@ internal static class PkiErrors
     /// <summary>Only two CAs are trusted at a time. <c>tenetctl ca status</c> shows who still needs the old one.</summary>
     public static EtcdError ChangeUnderWay { get; } = new(StatusCode.FailedPrecondition, "a change of the CA is under way: see 'tenetctl ca status', and end it with 'tenetctl ca retire'");
 
+    /// <summary>Users have 9 MiB of the cluster's record, and new ones stop at 6 MiB. Machines, tokens and revocations go on working.</summary>
+    public static EtcdError TooManyUsers { get; } = new(StatusCode.FailedPrecondition, "too many users have certificates: delete those that nobody needs. 'tenetctl ca status' lists them");
+
+    /// <summary>An older version has 256 KiB for the whole record. With more users, it could not make a token or admit a machine.</summary>
+    public static EtcdError TooManyUsersForOlder(string member) =>
+        new(StatusCode.FailedPrecondition, $"the member {member} runs an older version, which has no room for more users with certificates: upgrade or remove it, or delete users");
+
     /// <summary>Another member has the name or the address of the machine that joins.</summary>
     public static EtcdError MachineTaken(string member, string url, string id) =>
         new(StatusCode.AlreadyExists, $"the cluster has the member {member} at {url}. Give this machine another --name or --host. If that one is lost, run 'tenetctl member remove {id}' first");

@@ -10,13 +10,14 @@ internal sealed record PkiFeature(MachineRoll Machines, MemberAddresses Addresse
         CaRecord record = new(core.Environment, core.Records);
         MachineRoll machines = new(core.Local, core.State, core.Environment.Peers, core.Data, record);
         MemberAddresses addresses = new(core.Local, core.State, core.Environment.Peers, core.Data.Members, core.Requests.Proposals, core.ChangeMembersAsync);
-        CertificateRevoker revoker = new(core.Local, core.Environment, core.Data, core.Requests, record, machines);
+        ExpiredUsers expired = new(core.Local.Clock);
+        CertificateRevoker revoker = new(core.Local, core.Environment, core.Data, core.Requests, record, machines, expired);
         core.Hooks.Users = revoker;
         core.Hooks.CompleteRecord = changed => MachineKeys.Note(changed, core.Local.Clock.GetUtcNow());
         core.Findings.Add(new PkiRules(core.Environment, core.Data));
-        PkiMetrics.Register(core.Metrics, core.Data.Members.Record);
+        PkiMetrics.Register(core.Metrics, core.Data.Members.Record, core.Local.Clock);
 
-        PkiService service = new(core.Local.Clock, core.Data.Auth, record, machines, revoker);
+        PkiService service = new(core.Local.Clock, core.Data.Auth, record, machines, revoker, new CertificateIssuer(core.Local, core.Data.Auth, record, expired), expired);
         core.Methods.Unary(Routes.PkiStatus, service.Status);
         core.Methods.Unary(Routes.PkiCreateToken, service.CreateToken);
         core.Methods.Unary(Routes.PkiRevokeToken, service.RevokeToken);

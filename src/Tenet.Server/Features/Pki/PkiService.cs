@@ -6,19 +6,28 @@ using Tenet.State.Auth;
 namespace Tenet.Server.Features.Pki;
 
 /// <summary>tenetpb.Pki: join tokens, users' certificates and changes of the CA.</summary>
-internal sealed class PkiService(TimeProvider clock, AuthStore auth, CaRecord records, MachineRoll machines, CertificateRevoker revoker)
+internal sealed class PkiService(TimeProvider clock, AuthStore auth, CaRecord records, MachineRoll machines, CertificateRevoker revoker, CertificateIssuer issuer, ExpiredUsers expired)
 {
     private const long TokenSecondsMax = 366 * 24 * 3600;
 
     /// <summary>RFC 5280's limit for a common name.</summary>
     private const int NameLengthMax = 64;
 
+    /// <summary>A refusal travels in a header, which clients limit.</summary>
+    private const int NamesMax = 20;
+
     private static readonly TimeSpan SurveyTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>A caller that revokes its own certificate must have its answer before its connection ends.</summary>
     private static readonly TimeSpan OwnSurveyTimeout = TimeSpan.FromMilliseconds(350);
 
-    public async ValueTask<ClusterRecord> Status(PkiStatusRequest request, CallContext context) => WithoutSecrets(await records.ReadAsync(context.Cancellation));
+    public async ValueTask<ClusterRecord> Status(PkiStatusRequest request, CallContext context)
+    {
+        ClusterRecord shown = WithoutSecrets(await records.ReadAsync(context.Cancellation));
+        if (request.User.Length > 0)
+            UserCertificates.Unlist(shown, user => user != request.User);
+        return shown;
+    }
 
     public async ValueTask<CreateTokenResponse> CreateToken(CreateTokenRequest request, CallContext context)
     {
@@ -32,22 +41,13 @@ internal sealed class PkiService(TimeProvider clock, AuthStore auth, CaRecord re
     public ValueTask<ClusterRecord> RevokeToken(RevokeTokenRequest request, CallContext context) => ChangeAsync(context, record =>
         record.Tokens.Remove(record.Tokens.FirstOrDefault(token => token.Id == request.Id) ?? throw PkiErrors.TokenUnknown.ToException()));
 
-    /// <summary>The user is recorded before its certificate leaves, so that its CA is not retired as unused.</summary>
     public async ValueTask<IssueResponse> Issue(IssueRequest request, CallContext context)
     {
         if (request.User.Length is 0 or > NameLengthMax || request.User.Any(char.IsControl) || request.User.StartsWith(ClusterCa.ReservedPrefix, StringComparison.Ordinal))
             throw PkiErrors.BadUserName.ToException();
         if (request.Seconds < 0)
             throw PkiErrors.BadLifetime.ToException();
-        IssueResponse response = new();
-        await ChangeAsync(context, record =>
-        {
-            if (auth.Current.FindUser(request.User) is null)
-                throw EtcdErrors.UserNameNotFound.ToException();
-            response.Certificate = UserCertificates.Issue(record, record.Ca.Open(records.Keys), request, clock.GetUtcNow());
-            response.Ca = record.Ca.Certificate;
-        });
-        return response;
+        return await issuer.IssueAsync(request, context.Cancellation);
     }
 
     public async ValueTask<Enforcement> Revoke(RevokeRequest request, CallContext context)
@@ -78,10 +78,11 @@ internal sealed class PkiService(TimeProvider clock, AuthStore auth, CaRecord re
         string[] holders =
         [
             .. machines.MembersOnOldCa(record).Select(static listed => $"member {(listed.Name.Length > 0 ? listed.Name : listed.HexId)}"),
-            .. old.Users.Except(record.Ca.Users).Where(user => auth.Current.FindUser(user) is not null).Select(static user => $"user {user}"),
+            .. old.Users.Except(record.Ca.Users).Except(expired.In(record).Select(static holder => holder.User))
+                .Where(user => auth.Current.FindUser(user) is not null).Select(static user => $"user {user}"),
         ];
         if (holders.Length > 0 && !request.Force)
-            throw PkiErrors.OldCaInUse(string.Join(", ", holders)).ToException();
+            throw PkiErrors.OldCaInUse(string.Join(", ", holders.Take(NamesMax)) + (holders.Length > NamesMax ? $" and {holders.Length - NamesMax} more" : "")).ToException();
         record.OldCa = null;
     });
 

@@ -5,9 +5,12 @@ namespace Tenet.Server.Features.Pki;
 /// <summary>Changes the lists of the cluster's record.</summary>
 internal static class RecordLists
 {
-    public static void Drop<T>(this RepeatedField<T> items, Func<T, bool> isOver)
+    /// <returns>The dropped items.</returns>
+    public static T[] Drop<T>(this RepeatedField<T> items, Func<T, bool> isOver)
     {
-        foreach (T item in items.Where(isOver).ToArray())
-            items.Remove(item);
+        ILookup<bool, T> sorted = items.ToLookup(isOver);
+        items.Clear();
+        items.AddRange(sorted[false]);
+        return [.. sorted[true]];
     }
 }

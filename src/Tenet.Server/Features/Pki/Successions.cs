@@ -25,12 +25,13 @@ internal static class Successions
         DateTimeOffset now = DateTimeOffset.FromUnixTimeMilliseconds(succession.TimeMillis);
         MachineKeys.Note(record, now);
         record.Revision += Revisions;
+        AbsentUsers.Recall(record);
         record.Tokens.Clear();
         record.Machines.Clear();
         record.Machines.Add(founder);
         MachineKeys.Note(record, now);
         record.Successions.Clear();
-        record.Successions.AddRange(earlier.Successions.Append(succession).DistinctBy(static one => one.ClusterId).TakeLast(CountMax));
+        record.Successions.AddRange(earlier.Successions.Append(new(succession) { Stamp = earlier.Stamp }).DistinctBy(static one => one.ClusterId).TakeLast(CountMax));
         IEnumerable<string> former = earlier.Machines.Select(static machine => machine.PeerUrl).Concat(earlier.FormerPeerUrls);
         record.FormerPeerUrls.Clear();
         record.FormerPeerUrls.AddRange(former.Except([founder.PeerUrl]).Take(FormerUrlsMax));

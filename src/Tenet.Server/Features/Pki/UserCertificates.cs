@@ -15,6 +15,16 @@ internal static class UserCertificates
 
     public static bool HasFiles(ClusterRecord record, string user) => record.TrustedCas().Any(ca => ca.Users.Contains(user));
 
+    public static IEnumerable<string> Users(ClusterRecord record) => record.TrustedCas().SelectMany(static ca => ca.Users);
+
+    /// <summary>The longest lifetime among a user's certificates. It is 0 if one lasts as long as its CA, and if an older version has left that open.</summary>
+    public static long LongestSeconds(RecordedHolder holder) => holder switch
+    {
+        { ValidFrom: 0 } or { Certificates: [] } => 0,
+        { Certificates: [_] } => holder.Seconds,
+        _ => holder.Certificates[^1].LongestSeconds,
+    };
+
     /// <summary>The newest certificate of each user, if it ends before its CA.</summary>
     public static IEnumerable<RecordedCertificate> ShortLived(ClusterRecord record) =>
         record.Ca.ShortLived.Concat(record.OldCa?.ShortLived.ExceptBy(record.Ca.Users, static issued => issued.User) ?? []);
@@ -29,8 +39,8 @@ internal static class UserCertificates
         TimeSpan lifetime = request.Seconds is 0 or > int.MaxValue ? TimeSpan.MaxValue : TimeSpan.FromSeconds(request.Seconds);
         PublicKey key = PublicKey.CreateFromSubjectPublicKeyInfo(request.PublicKey.Span, out _);
         string issued = authority.Issue(new Subject(request.User, [], IsClient: true), key, now, lifetime, new StampedSerial(NextStamp(record, now), Owner: null));
-        NoteInCa(record.Ca, request, now.ToUnixTimeSeconds());
         NoteInHolder(HolderOf(record, request.User), request, issued, record.Ca);
+        NoteInCa(record.Ca, request, now.ToUnixTimeSeconds());
         return issued;
     }
 
@@ -41,17 +51,28 @@ internal static class UserCertificates
         if (ShortLived(record).FirstOrDefault(issued => issued.User == user) is { } last)
             holder.Seconds = last.Expires - last.Issued;
         foreach (RecordedCa ca in record.TrustedCas())
-        {
-            ca.Users.Remove(user);
-            ca.ShortLived.Drop(issued => issued.User == user);
-        }
+            ca.DropUsers(listed => listed == user);
     }
+
+    /// <summary>Drops all entries of these users. Members then refuse their certificates.</summary>
+    public static void Unlist(ClusterRecord record, Func<string, bool> isOver)
+    {
+        foreach (RecordedCa ca in record.TrustedCas())
+            ca.DropUsers(isOver);
+        record.Holders.Drop(holder => isOver(holder.User));
+        AbsentUsers.Drop(record, isOver);
+    }
+
+    /// <returns>What was dropped, under the CA's pin.</returns>
+    public static RecordedCa DropUsers(this RecordedCa ca, Func<string, bool> isOver) =>
+        new() { Pin = ca.Pin, Users = { ca.Users.Drop(isOver) }, ShortLived = { ca.ShortLived.Drop(issued => isOver(issued.User)) } };
 
     /// <summary>Revokes the files of the users that are deleted, and drops their entries.</summary>
     public static void Tidy(ClusterRecord record, Func<string, bool> exists, DateTimeOffset now)
     {
+        AbsentUsers.Settle(record, exists);
         IEnumerable<string> holding = record.Holders.Where(static holder => holder.Certificates.Count > 0).Select(static holder => holder.User);
-        foreach (string user in record.TrustedCas().SelectMany(static ca => ca.Users).Union(holding).Where(user => !exists(user)).ToArray())
+        foreach (string user in Users(record).Union(holding).Where(user => !exists(user)).ToArray())
             Revoke(record, user, now);
 
         // An older member would add a namesake to the CA's users, and only this entry would then stand against the old files.
@@ -63,6 +84,7 @@ internal static class UserCertificates
 
     private static RecordedHolder StartAnew(ClusterRecord record, string user, DateTimeOffset now)
     {
+        AbsentUsers.Drop(record, absent => absent == user);
         RecordedHolder holder = HolderOf(record, user);
         holder.ValidFrom = NextStamp(record, now);
         holder.Certificates.Clear();
@@ -83,8 +105,11 @@ internal static class UserCertificates
     {
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(issued);
         DateTimeOffset end = certificate.NotAfter.ToUniversalTime();
+        long earlier = LongestSeconds(holder);
         holder.Seconds = request.Seconds;
         holder.Certificates.Add(new IssuedCertificate { Serial = ByteString.CopyFrom(certificate.SerialNumberBytes.Span), Expires = end.ToUnixTimeSeconds(), Ca = ca.Pin[..PinDigits] });
+        if (earlier > 0 && request.Seconds > 0)
+            holder.Certificates[^1].LongestSeconds = Math.Max(earlier, request.Seconds);
         if (holder.Certificates.Count > ListedMax)
             holder.Certificates.RemoveAt(0);
     }

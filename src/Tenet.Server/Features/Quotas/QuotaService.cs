@@ -19,7 +19,7 @@ internal sealed class QuotaService(LocalMember member, MvccStore store, MemberRe
     public const int PrefixBytesMax = 1_024;
 
     /// <summary>The other half of the record stays free for machines and tokens.</summary>
-    public const int BytesMax = RecordChanges.BytesMax / 2;
+    public const int BytesMax = RecordSize.OthersMax / 2;
 
     private static readonly TimeSpan CountingMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CountingPause = TimeSpan.FromMilliseconds(5);
