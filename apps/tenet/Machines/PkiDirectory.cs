@@ -102,7 +102,7 @@ internal sealed class PkiDirectory(string directory) : IMachineSecrets
     }
 
     /// <returns>Null if there is no such file.</returns>
-    public byte[]? Read(string name) => WholeFile.Read(OsFileSystem.Instance, this[name]);
+    public byte[]? Read(string name) => WholeFile.Read(OsFileSystem.Instance, this[name], JoinProtocol.ResponseBytesMax);
 
     public string? Text(string name) => Read(name) is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
 

@@ -9,12 +9,12 @@ internal static class WholeFile
     private const int BytesMax = 1 << 20;
 
     /// <returns>Null if there is no such file.</returns>
-    public static byte[]? Read(IFileSystem files, string path)
+    public static byte[]? Read(IFileSystem files, string path, int bytesMax = BytesMax)
     {
         if (!files.FileExists(path))
             return null;
         using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
-        byte[] bytes = new byte[Math.Min(file.Length, BytesMax)];
+        byte[] bytes = new byte[Math.Min(file.Length, bytesMax)];
         return bytes[..file.Read(bytes, 0)];
     }
 
