@@ -120,9 +120,8 @@ internal sealed class Founding(Installation installation, RestoreFlags source, A
             ContinuesArchive = source.Order == SetupOrder.Restore,
         };
         ClusterRecord record = _earlier is null
-            ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Machines = { Staged.Entry(ca) }, Quotas = { original?.Quotas ?? [] } }
+            ? new() { Version = ClusterRecordStore.FormatVersion, Revision = 1, Ca = ca, Machines = { Staged.Entry(ca) }, Quotas = { original?.Quotas ?? [] } }
             : Successions.After(_earlier, Staged.Entry(ca), succession);
-        record.Ca = ca;
         record.Tokens.Add(JoinToken.Create(Staged.Files.Keys, now + JoinToken.DefaultLifetime));
         try
         {
