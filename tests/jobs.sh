@@ -159,6 +159,7 @@ long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads=
 long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .MonitoringTests.' \
   reads="$release docs/migration.md docs/operations/README.md"
 long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md docs/operations/backup.md docs/operations/machines.md" alone=yes
+long service-backup  200s  project=Interop needs="$images" tests=.ServiceBackupTests. reads="$release" alone=yes
 long ipv6-machines   160s  project=Interop needs="$images dns" tests=.Ipv6MachineTests. reads="$release README.md docs/operations/production.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.

@@ -6,12 +6,9 @@ using Tenet.Foundation.Text;
 
 namespace Tenet.App.Setup;
 
-/// <summary>Finds a wrong address, mount or owner of the archive while a person is still watching.</summary>
+/// <summary>Finds a wrong address, mount or owner of the archive before anything is changed. Whether the service can write there, only it can say.</summary>
 internal static class ArchiveAccess
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan FirstBackupWait = TimeSpan.FromSeconds(10);
-
     /// <summary>Leaves nothing in the archive. So a bucket that forbids deletions is not written.</summary>
     public static ArchiveFacts Examine(IArchiveStore store, Timelines seen, CancellationToken cancellation)
     {
@@ -24,10 +21,11 @@ internal static class ArchiveAccess
     /// <param name="mustBeOwn">True if the operator has named it. It must be its cluster's then, or empty.</param>
     /// <param name="takesArchive">True to get past the reservations of other commands.</param>
     /// <param name="cancellation">Ends the checks.</param>
-    public static async Task RequireAsync(Machine machine, bool mustBeOwn, bool takesArchive, CancellationToken cancellation)
+    /// <returns>What takes back the reservation that this call has made; null if it has made none.</returns>
+    public static async Task<Action?> RequireAsync(Machine machine, bool mustBeOwn, bool takesArchive, CancellationToken cancellation)
     {
         if (machine.Options.Archive is not { } store)
-            return;
+            return null;
         ArchiveHandover archive = ArchiveHandover.Read(store, NoLog.Instance, cancellation);
         ulong cluster = machine.Files.Mark?.ClusterId ?? throw new IOException("cannot tell this machine's cluster: run 'tenet join' again");
         bool isNew = mustBeOwn && archive.Seen.Find(HexId.Text(cluster)) is null && !archive.ReservationOf(cluster).IsHeld(cancellation);
@@ -37,6 +35,7 @@ internal static class ArchiveAccess
             await archive.ReserveAsync(cluster, _ => takesArchive, cancellation);
         else if (WriteFailure(store, cancellation) is { } failure)
             throw new Refusal.ArchiveUnusable(failure).ToException();
+        return isNew ? () => archive.Release(holder => holder == HexId.Text(cluster)) : null;
     }
 
     public static string Explain(IArchiveStore store, Exception failure) => $"{failure.Message.TrimEnd('.')}. " + (store is DirectoryStore
@@ -72,22 +71,5 @@ internal static class ArchiveAccess
         string probe = Path.Combine(directory, $"probe-{Guid.NewGuid():n}.writing");
         OsFileSystem.Instance.Open(probe, FileOpenMode.CreateNew, FileAccess.ReadWrite).Dispose();
         OsFileSystem.Instance.DeleteFile(probe);
-    }
-
-    /// <summary>Waits a little for the first copy and its restore test, which <c>tenetctl backup status</c> needs.</summary>
-    /// <returns>False if they are not there yet.</returns>
-    public static async Task<bool> AwaitFirstBackupAsync(IArchiveStore store, ulong cluster)
-    {
-        using CancellationTokenSource deadline = new(FirstBackupWait);
-        try
-        {
-            while (store.List($"{HexId.Text(cluster)}/proof/", deadline.Token).Count == 0)
-                await Task.Delay(Pause, deadline.Token);
-            return true;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OperationCanceledException)
-        {
-            return false;
-        }
     }
 }

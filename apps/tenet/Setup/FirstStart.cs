@@ -1,9 +1,6 @@
 using System.Diagnostics;
 using Tenet.App.Machines;
-using Tenet.Client.Calls;
 using Tenet.CommandLine;
-using Tenet.Foundation.Certificates;
-using Tenet.Foundation.Net;
 using Tenet.Server;
 
 namespace Tenet.App.Setup;
@@ -11,13 +8,22 @@ namespace Tenet.App.Setup;
 /// <summary>Starts the member of a machine that is set up: as the service if there is one, and otherwise in this process.</summary>
 internal sealed class FirstStart(Installation installation, SetupFlags flags, Invocation invocation, MemberRunner runMember)
 {
+    private const string MendBackup = "Mend that and repeat this command, or go on without a backup: tenet init --backup-url \"\"";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan FoundingWaitMax = TimeSpan.FromSeconds(30);
 
     private readonly bool _founds = installation.IsFounding;
 
-    private IEnumerable<EtcdUrl> ClientUrls => installation.Machine.Options.ListenClientHttpUrls.Concat(installation.Machine.Options.ListenClientUrls);
+    /// <summary>A founder waits for no other machine. Until it has a log, only its archive or its disk can be in the way.</summary>
+    private bool IsYetToFound => _founds && installation.Service is not null && !installation.Place.HasLog;
+
+    private OwnMember Own => new(installation.Machine, invocation.Cancellation);
+
+    /// <summary>True if this command sets the backup up. Any other lets a member start while its archive is away.</summary>
+    private bool SetsUpBackup => !installation.IsConfigured || flags.Given().ContainsKey("backup-url") || (installation.Service is not null && ServiceChange.ConcernsBackup);
 
     /// <summary>The record is read anew, because the member writes it.</summary>
     private bool HasNewAddress => new PkiDirectory(installation.Machine.Files[""]).Record?.Machines.All(machine => machine.PeerUrl != installation.Machine.PeerUrl) == true;
@@ -32,18 +38,22 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         MemberOptions member = installation.Member;
         if (!OwnAddress.IsOwn(EtcdUrl.Parse(member.AdvertisePeerUrls[0]).Host))
             Warn($"warning: {member.AdvertisePeerUrls[0]} is no address of this machine. Unless NAT leads it here, nobody will reach this member");
+        if (installation is { Service: not null, UsesS3: true } && ServiceVariables.HasSession)
+            Warn("warning: the credentials with AWS_SESSION_TOKEN expire, so they are not saved. The service needs a role of the machine, or keys that last");
         string settings = $"Its settings are in {installation.ConfigurationPath}.";
         if (flags.Directory != MachineLayout.SystemDirectory)
             settings += $" For tenetctl, set {MachineLayout.Variable} to {flags.Directory}.";
         if (!flags.Starts)
         {
             string start = installation.Service is null ? "'tenet --config-file' and that file" : $"'systemctl {(SystemdService.IsOutdated ? "restart" : "start")} tenet'";
+            if (installation is { Service: not null, Machine.Options.Archive: not null } && SetsUpBackup)
+                Warn("warning: the service has not tried its archive. 'tenet init' starts it, and checks that");
             Print($"{member.Name} is set up. {settings}\nStart it with {start}. 'tenetctl console' then shows it in a browser.\n{more}");
             return ExitCode.Success;
         }
 
         string serves = $"{member.Name} serves at {member.AdvertiseClientUrls[0]}. {settings}\nFor the console in a browser, run 'tenetctl console'.\n";
-        if (installation.Service is null && await HasItsPlaceAsync())
+        if (installation.Service is null && await Own.HasItsPlaceAsync())
         {
             Print($"{member.Name} runs already. {settings}\n{more}");
             return ExitCode.Success;
@@ -54,8 +64,11 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         if (installation.Service is null)
         {
             Task<int> running = runMember(["--config-file", installation.ConfigurationPath]);
-            if (await BecomesReadyAsync(() => running.IsCompleted))
-                Print($"{serves}There is no tenet.service, so it runs until this command ends. To start it again, run 'tenet --config-file' with that file.\n{more}");
+            if (!await BecomesReadyAsync(() => running.IsCompleted))
+                return await running;
+            if (SetsUpBackup && await ArchiveObstacleAsync() is { } obstacle)
+                Warn($"warning: {member.Name} has no backup, because {obstacle}");
+            Print($"{serves}There is no tenet.service, so it runs until this command ends. To start it again, run 'tenet --config-file' with that file.\n{more}");
             return await running;
         }
 
@@ -65,17 +78,68 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             SystemdService.Stop();
         }
 
-        SystemdService.Start();
-        if (!await BecomesReadyAsync(static () => SystemdService.HasEnded))
-            throw new IOException(WhyNotServing());
+        await StartServiceAsync();
         Print(serves + more);
         return ExitCode.Success;
     }
 
-    /// <summary>The files are read anew, because the member has written them.</summary>
-    private string WhyNotServing() => StoredVerdict.Read(new PkiDirectory(installation.Machine.Files[""])) is { Standing: not Standing.Member } verdict
-        ? verdict.Reason
-        : $"the member does not serve. Repeat this command to wait again. The end of 'journalctl -u tenet' is:\n{SystemdService.LastLines()}";
+    /// <summary>A member that only waits for its cluster says nothing about a change, which then stays open for the next command.</summary>
+    private async Task StartServiceAsync()
+    {
+        SystemdService.Start();
+        if (!await BecomesReadyAsync(static () => SystemdService.HasEnded))
+        {
+            // The files are read anew, because the member has written them.
+            if (StoredVerdict.Read(new PkiDirectory(installation.Machine.Files[""])) is { Standing: not Standing.Member } verdict)
+                throw new IOException(verdict.Reason);
+            if (IsYetToFound && !SystemdService.HasEnded)
+                throw new IOException($"the service cannot found the cluster: {await Own.ProblemAsync()}. {Hint()}{MendBackup}");
+            string lines = $"{Hint()}The end of 'journalctl -u tenet' is:\n{SystemdService.LastLines()}";
+            throw SystemdService.HasEnded && ServiceChange.IsOpen
+                ? await RollBackAsync($"the member does not start with the new settings. {lines}")
+                : new IOException($"the member does not serve. Repeat this command to wait again. {lines}");
+        }
+
+        string? obstacle = await ArchiveObstacleAsync();
+        if (obstacle is not null && ServiceChange.ConcernsBackup)
+            throw await RollBackAsync($"the service cannot write its backup: {obstacle}. {Hint()}");
+        ServiceChange.Close();
+        if (obstacle is null)
+            return;
+        string lack = $"{installation.Member.Name} serves, but cannot write its backup: {obstacle}. {Hint()}";
+        if (SetsUpBackup)
+            throw new IOException(lack + MendBackup);
+        Warn($"warning: {lack}".TrimEnd());
+    }
+
+    private async Task<IOException> RollBackAsync(string reason)
+    {
+        ServiceChange.RollBack();
+        if (installation.ReleaseArchive is { } release)
+            await installation.AsMemberAsync(release);
+        SystemdService.Start();
+        installation.Reopen();
+        string state = await BecomesReadyAsync(static () => SystemdService.HasEnded) ? "and the member serves with them" : "but the member does not serve with them either";
+        return new IOException($"the former settings are back, {state}. Cause: {reason.TrimEnd()}");
+    }
+
+    private static string Hint() => string.Concat(ServiceVariables.OutOfSight.Select(static name =>
+        $"The service cannot see /root, /home and /tmp, so move the file of {name}, or give that variable an empty value. "));
+
+    /// <summary>A new writer's first copy may fail although a small object was written, so the member is asked again if that copy is late.</summary>
+    /// <returns>The member's reason why it cannot write to its archive; null if it has written, or has none.</returns>
+    private async Task<string?> ArchiveObstacleAsync()
+    {
+        if (installation.Machine.Options.Archive is null)
+            return null;
+        string? obstacle = await Own.ArchiveObstacleAsync();
+        if (obstacle is not null || !SetsUpBackup || await Own.AwaitFirstBackupAsync(isAlone: _founds))
+            return obstacle;
+        obstacle = await Own.ArchiveObstacleAsync();
+        if (obstacle is null)
+            Warn("The first backup is not finished yet. 'tenetctl backup status' says when it is.");
+        return obstacle;
+    }
 
     private void Print(string text)
     {
@@ -92,14 +156,13 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
     private async Task<bool> BecomesReadyAsync(Func<bool> hasEnded)
     {
         Stopwatch waited = Stopwatch.StartNew();
-        for (TimeSpan reportAt = ReportInterval; !hasEnded() && waited.Elapsed < WaitMax; await Task.Delay(Pause, invocation.Cancellation))
+        for (TimeSpan reportAt = ReportInterval; !hasEnded() && waited.Elapsed < (IsYetToFound ? FoundingWaitMax : WaitMax); await Task.Delay(Pause, invocation.Cancellation))
         {
             // The member logs each failed check as an error, so it is asked only when it should pass, or for a report.
-            if (waited.Elapsed < reportAt && !await HasItsPlaceAsync())
+            if (waited.Elapsed < reportAt && !await Own.HasItsPlaceAsync())
                 continue;
-            if (await ProblemAsync() is not { } problem)
+            if (await Own.ProblemAsync() is not { } problem)
             {
-                await installation.AsMemberAsync(AwaitFirstBackupAsync);
                 await AwaitRecordedAsync();
                 return true;
             }
@@ -120,48 +183,5 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
     {
         for (Stopwatch waited = Stopwatch.StartNew(); HasNewAddress && waited.Elapsed < ReportInterval;)
             await Task.Delay(Pause, invocation.Cancellation);
-    }
-
-    private async Task AwaitFirstBackupAsync()
-    {
-        if (_founds && installation.Machine is { Options.Archive: { } store, Files.Mark: { } mark } && !await ArchiveAccess.AwaitFirstBackupAsync(store, mark.ClusterId))
-            Warn("The first backup is not finished yet. 'tenetctl backup status' says when it is.");
-    }
-
-    /// <summary>The files are read for each call, because the member may yet renew or mend them.</summary>
-    private HttpClient ClientFor(EtcdUrl url)
-    {
-        PkiDirectory files = installation.Machine.Files;
-        ClientTls? tls = url.IsSecure ? new(files[MachineLayout.RootCertificate], files[MachineLayout.RootKey], files[MachineLayout.Ca], "localhost") : null;
-        return new HttpClient(Outgoing.Direct.Handler(tls?.Options)) { Timeout = ReportInterval };
-    }
-
-    private async Task<bool> HasItsPlaceAsync()
-    {
-        (bool answers, string metrics) = await GetAsync(ClientUrls.First(), "/metrics");
-        return installation.Member.IsStandby ? answers : metrics.Contains("\netcd_server_is_learner 0", StringComparison.Ordinal);
-    }
-
-    /// <summary>A metrics URL also answers while the member waits for its cluster, and says why.</summary>
-    private async Task<string?> ProblemAsync()
-    {
-        EtcdUrl url = installation.Machine.Options.ListenMetricsUrls.Where(static url => url.Scheme == "http").Concat(ClientUrls).First();
-        (bool isReady, string text) = await GetAsync(url, installation.Member.IsStandby ? "/readyz?exclude=non_learner" : "/readyz");
-        return isReady ? null : (text.Split('\n').FirstOrDefault(static line => line.StartsWith("[-]", StringComparison.Ordinal))?[3..] ?? text);
-    }
-
-    private async Task<(bool IsSuccess, string Text)> GetAsync(EtcdUrl url, string path)
-    {
-        string host = url.Host is "0.0.0.0" or "::" ? "127.0.0.1" : url.Host;
-        try
-        {
-            using HttpClient http = ClientFor(url);
-            using HttpResponseMessage response = await http.GetAsync(new Uri(new UriBuilder(url.Scheme, host, url.PortNumber() ?? 0).Uri, path), invocation.Cancellation);
-            return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(invocation.Cancellation));
-        }
-        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or NotSupportedException or UriFormatException or TrustException)
-        {
-            return (false, failure.Message);
-        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Tenet.App.CommandLine;
 using Tenet.App.Machines;
 using Tenet.Archive;
@@ -32,7 +31,7 @@ internal sealed class Installation : IDisposable
         _draft = new ConfigurationDraft(ConfigurationPath, PkiPath);
         Service = SystemdService.For(flags.Directory);
         if (Service is not null)
-            ServiceCredentials.Load();
+            ServiceVariables.Load();
         IsInUse = Service is null && (File.Exists(ConfigurationPath) ? Stored(ConfigurationPath).Runs : MachineLock.IsHeld(PkiPath));
         _lock = IsInUse ? null : Lock(flags.Directory);
         if (!IsInUse && IsSwitching)
@@ -65,6 +64,11 @@ internal sealed class Installation : IDisposable
     /// <summary>What this command changes on a machine that was set up, a line each.</summary>
     public IEnumerable<string> Changes => _draft.Changes.Values.Concat(_serviceChanges);
 
+    public bool UsesS3 => Machine.Options.Archive is not (null or DirectoryStore);
+
+    /// <summary>Takes back the reservation that this command has made for a machine that was set up; null if it has made none.</summary>
+    public Action? ReleaseArchive { get; private set; }
+
     private string PkiPath => Path.Combine(_flags.Directory, MachineLayout.Pki);
 
     private WrittenPaths Paths => new(_draft.Values, Machine.Options, Service?.Account, _undo);
@@ -73,9 +77,12 @@ internal sealed class Installation : IDisposable
 
     private bool IsSwitching => Directory.Exists(Path.Combine(PkiPath, MachineLayout.Switch));
 
+    /// <summary>The former settings of a machine that has moved, or whose data has, would not bring it back.</summary>
+    private bool KeepsItsPlace => Place.HasDirectoriesOf(_former!) && _former!.Member.Name == Member.Name && _former.Member.AdvertisePeerUrls.SequenceEqual(Member.AdvertisePeerUrls);
+
     private bool HasOtherPaths => Service is not null && !SystemdService.IsConfigured(ConfigurationPath, Paths);
 
-    private bool HasNewCredentials => Service is not null && Machine.Options.Archive is not (null or DirectoryStore) && ServiceCredentials.AreNew;
+    private bool HasNewVariables => Service is not null && ServiceVariables.Changed(UsesS3).Length > 0;
 
     /// <summary>Drafts the configuration: the stored one with the command's flags, or a new one.</summary>
     /// <param name="findHost">Finds this machine's address.</param>
@@ -110,6 +117,9 @@ internal sealed class Installation : IDisposable
         return Machine;
     }
 
+    /// <summary>Drops the draft for the stored configuration.</summary>
+    public void Reopen() => Stored(ConfigurationPath);
+
     /// <summary>Writes nothing.</summary>
     public SetupFacts Facts(SetupOrder order, byte[]? keys)
     {
@@ -118,7 +128,7 @@ internal sealed class Installation : IDisposable
         return Place.Facts(order, _flags.Directory, _former, keys) with
         {
             Runs = IsInUse || (!canStop && _former is { Runs: true }),
-            Changes = _draft.Changes.Count > 0 || HasOtherPaths || HasNewCredentials || _flags.NamesPeers,
+            Changes = _draft.Changes.Count > 0 || HasOtherPaths || HasNewVariables || _flags.NamesPeers,
         };
     }
 
@@ -185,7 +195,7 @@ internal sealed class Installation : IDisposable
     public Task RequireArchiveAsync(Machine machine, bool mustBeOwn, CancellationToken cancellation)
     {
         CreateArchive();
-        return AsMemberAsync(() => ArchiveAccess.RequireAsync(machine, mustBeOwn, _flags.TakesArchive, cancellation));
+        return AsMemberAsync(async () => ReleaseArchive = await ArchiveAccess.RequireAsync(machine, mustBeOwn, _flags.TakesArchive, cancellation));
     }
 
     /// <summary>Makes the stage the machine.</summary>
@@ -195,7 +205,7 @@ internal sealed class Installation : IDisposable
         RequireIdle();
         if (_former is not null && !IsConfigured && !(_former.IsFounding && File.Exists(ConfigurationPath + BeforeCopy)))
             WholeFile.Write(OsFileSystem.Instance, ConfigurationPath + BeforeCopy, File.ReadAllBytes(ConfigurationPath));
-        SaveServiceFiles();
+        SaveServiceFiles(mayRollBack: false, concernsBackup: true);
         try
         {
             await AsMemberAsync(Stage.Decide);
@@ -220,13 +230,14 @@ internal sealed class Installation : IDisposable
         if (IsInUse)
             return;
         StageConfiguration();
-        if (_draft.Changes.Count > 0 || HasOtherPaths || HasNewCredentials)
+        if (_draft.Changes.Count > 0 || HasOtherPaths || HasNewVariables)
         {
             Place.RequireFreePorts(Service is not null && !SystemdService.HasEnded ? _former : null);
             await PrepareAsync();
-            if (_draft.Changes.ContainsKey("backup-url") || HasNewCredentials || (HasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite)))
+            bool concernsBackup = _draft.Changes.ContainsKey("backup-url") || HasNewVariables || (HasOtherPaths && !Paths.Archive.All(SystemdService.MayWrite));
+            if (concernsBackup)
                 await RequireArchiveAsync(Machine, mustBeOwn: true, cancellation);
-            SaveServiceFiles();
+            SaveServiceFiles(mayRollBack: KeepsItsPlace && _flags.Starts, concernsBackup);
             _draft.PutInPlace();
         }
 
@@ -262,6 +273,7 @@ internal sealed class Installation : IDisposable
             if (IsConfigured && HasOtherPaths)
                 _serviceChanges.Add("the directories that tenet.service may write");
             SystemdService.Configure(ConfigurationPath, Paths);
+            ServiceChange.Complete();
         }
 
         Dispose();
@@ -340,15 +352,22 @@ internal sealed class Installation : IDisposable
             throw new CommandException(ExitCode.BadArguments, $"{plain} has no TLS: use https");
     }
 
-    private void SaveServiceFiles()
+    private void SaveServiceFiles(bool mayRollBack, bool concernsBackup)
     {
-        if (Service is not null && IsConfigured)
+        if (Service is null)
+            return;
+
+        // Without its drop-in, the service would found a cluster of its own.
+        if (mayRollBack && File.Exists(SystemdService.DropIn))
+            ServiceChange.Begin(concernsBackup);
+        else
+            ServiceChange.Close();
+        if (IsConfigured)
             SystemdService.NoteChange();
-        if (HasNewCredentials)
-        {
-            WholeFile.Write(OsFileSystem.Instance, ServiceCredentials.FilePath, Encoding.UTF8.GetBytes(ServiceCredentials.Text));
-            _serviceChanges.Add($"the variables in {ServiceCredentials.FilePath}");
-        }
+        if (ServiceVariables.Changed(UsesS3) is not [_, ..] changed)
+            return;
+        ServiceVariables.Save(UsesS3);
+        _serviceChanges.Add($"{string.Join(", ", changed)} in {ServiceVariables.FilePath}");
     }
 
     private void Share(string path)

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Tenet.App.Machines;
 using Tenet.CommandLine;
-using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Features.Pki;
 using Tenet.Server.Plans;
@@ -156,7 +155,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
             : (await server.AskAsync(request), true);
         try
         {
-            return await JoinConnection.CallAsync(Outgoing.OfProcess, address, null, AskingTimeout, TalkAsync, cancellation);
+            return await JoinConnection.CallAsync(ServiceVariables.OfCommand, address, null, AskingTimeout, TalkAsync, cancellation);
         }
         catch (IOException failure)
         {

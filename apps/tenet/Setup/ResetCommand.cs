@@ -68,8 +68,9 @@ internal sealed class ResetCommand(FlagSet flags)
         if (!installation.IsConfigured && !isInterrupted && !File.Exists(Path.Combine(pki, MachineLayout.Mark)))
             return [];
         IEnumerable<string> data = installation.IsConfigured ? DataOf(installation.Member) : Entries(_setup.DataDirectory, "member.*").Where(_ => isInterrupted);
+        IEnumerable<string> ofService = ServiceVariables.FileNames.Prepend(ServiceChange.DirectoryName).Select(name => Path.Combine(_setup.Directory, name));
         string configuration = installation.ConfigurationPath;
-        return [pki, .. data, Path.Combine(_setup.Directory, ServiceCredentials.FileName), configuration + Installation.BeforeCopy, configuration + ".new", configuration];
+        return [pki, .. data, .. ofService, configuration + Installation.BeforeCopy, configuration + ".new", configuration];
     }
 
     /// <summary>The directories may hold other things, so only a member's own names count.</summary>

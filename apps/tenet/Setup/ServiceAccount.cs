@@ -13,8 +13,8 @@ internal sealed partial class ServiceAccount(uint user, uint group)
     public void Share(string path) => Check(chown(path, Root, group), path);
 
     /// <summary>
-    /// Runs a step with this user's rights, in the whole process. Its files then belong to the service, it reaches the archive only if the service will,
-    /// and root writes nothing into directories that the service controls.
+    /// Runs a step with this user's rights, in the whole process. Its files then belong to the service, and root writes nothing into directories
+    /// that the service controls. The step keeps the command's variables and mounts, so it does not show what the service can do.
     /// </summary>
     public async Task RunAsync(Func<Task> step)
     {

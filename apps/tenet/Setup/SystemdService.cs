@@ -7,8 +7,9 @@ namespace Tenet.App.Setup;
 /// <summary>The package's <c>tenet.service</c>.</summary>
 internal sealed class SystemdService(ServiceAccount account)
 {
+    public const string DropIn = $"/etc/systemd/system/{Unit}.d/cluster.conf";
+
     private const string Unit = "tenet.service";
-    private const string DropIn = $"/etc/systemd/system/{Unit}.d/cluster.conf";
 
     /// <summary>Exists from before a change of the service's files until its next stop, so a repeated command still restarts it. A boot deletes it too.</summary>
     private const string ChangeNote = "/run/tenet.changed";
@@ -35,23 +36,25 @@ internal sealed class SystemdService(ServiceAccount account)
 
     public static bool IsConfigured(string configuration, WrittenPaths paths) => File.Exists(DropIn) && File.ReadAllText(DropIn) == DropInOf(configuration, paths);
 
-    public static bool MayWrite(string directory) => Property("ReadWritePaths").Contains(Path.TrimEndingDirectorySeparator(directory), StringComparison.Ordinal);
+    public static bool MayWrite(string directory) => Property("ReadWritePaths").Contains(Opened(directory), StringComparison.Ordinal);
 
     /// <exception cref="IOException">The unit hides one of the directories from the member.</exception>
     public static void RequireVisible(IEnumerable<string> directories)
     {
         foreach (string directory in directories)
         {
-            string? guard = directory.Split('/') switch
-            {
-                ["", "home" or "root", ..] => "ProtectHome",
-                ["", "tmp", ..] or ["", "var", "tmp", ..] => "PrivateTmp",
-                _ => null,
-            };
-            if (guard is not null && Property(guard) == "yes" && Property("BindPaths") == "")
+            if (GuardOf(directory) is { } guard && Property(guard) == "yes" && Property("BindPaths") == "")
                 throw new IOException($"{Unit} cannot see {directory}, because it has {guard}. Choose a place elsewhere, such as below /var/log or /srv");
         }
     }
+
+    /// <summary>The setting of the shipped unit that hides a path; null if none does.</summary>
+    public static string? GuardOf(string path) => path.Split('/') switch
+    {
+        ["", "home" or "root", ..] or ["", "run", "user", ..] => "ProtectHome",
+        ["", "tmp", ..] or ["", "var", "tmp", ..] => "PrivateTmp",
+        _ => null,
+    };
 
     /// <summary>Points the unit at the configuration, and lets it write where that says.</summary>
     public static void Configure(string configuration, WrittenPaths paths)
@@ -100,10 +103,22 @@ internal sealed class SystemdService(ServiceAccount account)
 
         [Service]
         Environment=ETCD_CONFIG_FILE={configuration}
-        EnvironmentFile=-{ServiceCredentials.FilePath}
-        ReadWritePaths={Words([.. paths.Needed, .. paths.Archive.Select(static path => "-" + path)])}
+        EnvironmentFile=-{ServiceVariables.FilePath}
+        ReadWritePaths={Words([.. paths.Needed, .. paths.Archive.Select(static path => "-" + Opened(path))])}
 
         """;
+
+    /// <summary>
+    /// For an archive directly below a mount point, that mount point. systemd would bind the archive's directory, and the service would keep
+    /// writing to the old share after another was mounted there. The choice stays while the share is away.
+    /// </summary>
+    private static string Opened(string archive)
+    {
+        string directory = Path.TrimEndingDirectorySeparator(archive);
+        string above = Path.GetDirectoryName(directory) ?? directory;
+        bool wasChosen = File.Exists(DropIn) && File.ReadAllText(DropIn).Contains(Words(["-" + above]), StringComparison.Ordinal);
+        return wasChosen || WrittenPaths.IsMountPoint(above) ? above : directory;
+    }
 
     private static string Words(IEnumerable<string> paths) => string.Join(' ', paths.Select(static path => path.Any(char.IsControl)
         ? throw new IOException("a path of the service has a control character")

@@ -43,6 +43,8 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
         }
     }
 
+    public Node NodeOf(string machine) => _nodes[machine];
+
     public async Task RenumberAsync(string machine, string address)
     {
         await Host.RunAsync("ip", "-n", _nodes[machine].Namespace, "address", "flush", "dev", "eth0");

@@ -18,6 +18,9 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
     /// <summary>Less than tenetctl and the console wait for an answer.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>Enough for a store's own attempts to end, so that the answer has their cause.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(45);
+
     // A store may never return. Then it keeps one thread, and no more.
     private readonly SemaphoreSlim _turn = new(1);
 
@@ -40,15 +43,18 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
         ObjectName[] names = [.. check.Objects.Take(ObjectsMax).Select(ObjectName.Parse).OfType<ObjectName>().Where(name => name.Cluster == archive.Cluster)];
         if (names.Length < check.Objects.Count)
             return "the check names objects that it does not know as this cluster's. Run the same release on all members";
-        using Deadline deadline = new(archive.Member.Clock, ProbeTimeout, cancellation, archive.Member.StoppingToken);
+        TimeSpan timeout = check.Writes ? WriteTimeout : ProbeTimeout;
+        using Deadline deadline = new(archive.Member.Clock, timeout, cancellation, archive.Member.StoppingToken);
         try
         {
             await _turn.WaitAsync(deadline.Token);
-            return await StartProbe(names, deadline.Token).WaitAsync(deadline.Token);
+            return await StartProbe(names, check.Writes, deadline.Token).WaitAsync(deadline.Token) ?? (check.Writes ? OwnFailure() : null);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return archive.Member.StoppingToken.IsCancellationRequested ? throw deadline.Refusal.ToException() : Silence();
+            return archive.Member.StoppingToken.IsCancellationRequested
+                ? throw deadline.Refusal.ToException()
+                : $"{Place} has not answered it within {GoDuration.Format(timeout)}. Check its network and mounts";
         }
     }
 
@@ -61,14 +67,17 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
         return $"{cause}, so it cannot read what other members encrypt. Give all members one file with all their keys, and restart them";
     }
 
-    private string Silence() => $"{Place} has not answered it within {GoDuration.Format(ProbeTimeout)}. Check its network and mounts";
+    private string? OwnFailure() => archive.Status.Troubles
+        .Where(static trouble => trouble.Kind == ArchiveTrouble.Write || trouble.Kind == ArchiveTrouble.Copy || trouble.Kind == ArchiveTrouble.Rival)
+        .Select(static trouble => $"{trouble.Kind.Begins}: {trouble.Cause}")
+        .FirstOrDefault();
 
-    private Task<string?> StartProbe(ObjectName[] names, CancellationToken cancellation)
+    private Task<string?> StartProbe(ObjectName[] names, bool writes, CancellationToken cancellation)
     {
         TaskCompletionSource<string?> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            Guard.Start("tenet archive check", () => result.SetResult(Probe(names, cancellation)), failure => result.TrySetResult(Unusable(failure)));
+            Guard.Start("tenet archive check", () => result.SetResult(Probe(names, writes, cancellation)), failure => Fail(result, failure));
             return result.Task;
         }
         catch
@@ -78,15 +87,39 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
         }
     }
 
-    private string Unusable(Exception failure) =>
-        failure is OperationCanceledException ? Silence() : $"it cannot use {Place} ({failure.Message}). Check its --backup-url, keys, credentials and permissions";
+    private void Fail(TaskCompletionSource<string?> result, Exception failure) => _ = failure is OperationCanceledException
+        ? result.TrySetCanceled()
+        : result.TrySetResult($"it cannot use {Place} ({failure.Message}). Check its --backup-url, keys, credentials and permissions");
 
-    private string? Probe(ObjectName[] names, CancellationToken cancellation)
+    /// <summary>The name is the same each time, because a bucket may forbid deletions.</summary>
+    private void TryWriting(CancellationToken cancellation)
+    {
+        if (archive.Objects.Store is DirectoryStore directory)
+        {
+            directory.ProbeWrite("./", archive.Member.MemberId);
+            return;
+        }
+
+        string name = $"probe-{archive.Member.MemberId:x}";
+        archive.Objects.Store.Write(name, static content => content.Write("Tenet can write here.\n"u8), cancellation);
+        try
+        {
+            archive.Objects.Store.Delete(name, cancellation);
+        }
+        catch (IOException)
+        {
+            // The backup works without deletions.
+        }
+    }
+
+    private string? Probe(ObjectName[] names, bool writes, CancellationToken cancellation)
     {
         try
         {
             // A bucket has separate permissions for listing and for reading.
             archive.Objects.Store.List($"{archive.Cluster}/base/", cancellation);
+            if (writes)
+                TryWriting(cancellation);
             foreach (ObjectName name in names)
             {
                 archive.Objects.Open(name, cancellation).Dispose();
