@@ -61,9 +61,10 @@ public sealed class ManyUsersTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _first.ControlAsync("quota", "set", "/app/", "--keys=10");
         await _second.ServeAsync("join", await _first.ControlAsync("token", "create"));
+        await Task.WhenAll(IssueAsync(_first, 500, "first", seconds: 86400), IssueAsync(_second, 500, "second", seconds: 86400));
         await _second.ControlAsync("user", "revoke", "lost");
         await _first.ControlAsync("ca", "rotate");
-        Assert.Contains(" and 5981 more", (await _first.TryControlAsync("ca", "retire")).Errors);
+        Assert.Contains(" and 6981 more", (await _first.TryControlAsync("ca", "retire")).Errors);
         await _first.ControlAsync("snapshot", "save", _first["saved.db"]);
         await Task.WhenAll(app.WorksAsync(_first, _second), lost.IsRevokedAsync(_first, _second));
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
 using Tenet.Server.Messages;
-using Tenet.State.Auth;
 
 namespace Tenet.Server.Features.Pki;
 
@@ -10,9 +10,11 @@ namespace Tenet.Server.Features.Pki;
 /// Signs users' certificates. A change has the whole record, so the requests that wait share one. And this member has only one under way, so that they do
 /// not keep a token or a machine from its turn.
 /// </summary>
-internal sealed class CertificateIssuer(LocalMember member, AuthStore auth, CaRecord records, ExpiredUsers expired)
+internal sealed class CertificateIssuer(LocalMember member, MemberData data, CaRecord records, ExpiredUsers expired)
 {
     private const int BatchMax = 64;
+
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     private readonly Queue<Order> _waiting = new();
     private bool _isWorking;
@@ -37,15 +39,26 @@ internal sealed class CertificateIssuer(LocalMember member, AuthStore auth, CaRe
     {
         while (NextBatch() is [_, ..] batch)
         {
-            try
-            {
-                await records.ChangeAsync(record => Sign(record, batch), member.StoppingToken);
-                Array.ForEach(batch, static order => order.Answer());
-            }
-            catch (Exception failure)
-            {
-                Array.ForEach(batch, order => order.Done.TrySetException(failure));
-            }
+            long startedAt = member.Clock.GetTimestamp();
+            await RecordAsync(batch);
+
+            // Another member's change may have lost against this one. It needs about as long, and would lose against the next one too.
+            TimeSpan took = member.Clock.GetElapsedTime(startedAt);
+            if (batch.Length > 1 && data.Members.Current.Members.Count > 1)
+                await Task.Delay(took < PauseMax ? took : PauseMax, member.Clock);
+        }
+    }
+
+    private async Task RecordAsync(Order[] batch)
+    {
+        try
+        {
+            await records.ChangeAsync(record => Sign(record, batch), member.StoppingToken);
+            Array.ForEach(batch, static order => order.Answer());
+        }
+        catch (Exception failure)
+        {
+            Array.ForEach(batch, order => order.Done.TrySetException(failure));
         }
     }
 
@@ -82,7 +95,7 @@ internal sealed class CertificateIssuer(LocalMember member, AuthStore auth, CaRe
     {
         if (order.Cancellation.IsCancellationRequested)
             return EtcdErrors.RequestCanceled;
-        return auth.Current.FindUser(order.Request.User) is null ? EtcdErrors.UserNameNotFound : room.Take(order.Request.User);
+        return data.Auth.Current.FindUser(order.Request.User) is null ? EtcdErrors.UserNameNotFound : room.Take(order.Request.User);
     }
 
     /// <summary>One request, with the outcome of the last attempt. That counts only when the change is applied.</summary>

@@ -17,7 +17,7 @@ internal sealed record PkiFeature(MachineRoll Machines, MemberAddresses Addresse
         core.Findings.Add(new PkiRules(core.Environment, core.Data));
         PkiMetrics.Register(core.Metrics, core.Data.Members.Record, core.Local.Clock);
 
-        PkiService service = new(core.Local.Clock, core.Data.Auth, record, machines, revoker, new CertificateIssuer(core.Local, core.Data.Auth, record, expired), expired);
+        PkiService service = new(core.Local.Clock, core.Data.Auth, record, machines, revoker, new CertificateIssuer(core.Local, core.Data, record, expired), expired);
         core.Methods.Unary(Routes.PkiStatus, service.Status);
         core.Methods.Unary(Routes.PkiCreateToken, service.CreateToken);
         core.Methods.Unary(Routes.PkiRevokeToken, service.RevokeToken);
