@@ -44,7 +44,7 @@ public sealed class StartLinesTests
     }
 
     [Fact]
-    public void The_settings_of_a_discovery_service_are_logged()
+    public void The_settings_of_a_discovery_service_are_logged_without_its_token_and_user()
     {
         LogField[] line = Announced(Options() with
         {
@@ -54,9 +54,9 @@ public sealed class StartLinesTests
             DiscoveryUser = "u",
         });
         Assert.Equal("b=http://b:1,b=http://b:2", Value(line, "initial-cluster"));
-        Assert.Equal("token", Value(line, "initial-cluster-token"));
+        Assert.Equal("***", Value(line, "initial-cluster-token"));
         Assert.Equal(
-            ["token", "d1:1,d2:1", TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6), false, true, "c", "k", "ca", "u"],
+            ["***", "d1:1,d2:1", TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6), false, true, "c", "k", "ca", "***"],
             line.Where(static field => field.Name.StartsWith("discovery-", StringComparison.Ordinal)).Select(static field => field.Value));
     }
 

@@ -47,6 +47,13 @@ public sealed class ServiceBackupTests(Images images, ITestOutputHelper output)
         Assert.All(["expire, so they are not saved", "no credentials"], text => Assert.Contains(text, said));
         await site.TypeAsync("standby", $"{Shell} {Keys("standby")} tenet init {Backup}");
         await site.EventuallyAsync("n1", "tenetctl backup status");
+        store.Before = static (request, _) =>
+        {
+            if (request is { Signer: "standby", Method: "PUT" })
+                request.Refuse(403, "AccessDenied");
+        };
+        Assert.Contains("AccessDenied", await RollsBackAsync(site, "standby", $"{Keys("login")} AWS_SESSION_TOKEN=of-one-hour AWS_MAX_ATTEMPTS=3 tenet init"));
+        store.Before = null;
 
         await site.TypeAsync("n1", """
             mkdir /opt/private; install -m 644 /root/ca.pem /opt/private
@@ -67,13 +74,14 @@ public sealed class ServiceBackupTests(Images images, ITestOutputHelper output)
         await site.TypeAsync("other", $"{Keys("other")} tenet init; ! grep -r of-one-hour /etc/tenet");
 
         // Neither members nor a repeated join take the saved proxy.
-        await site.TypeAsync("standby", $"systemctl stop tenet; rm -r /var/lib/tenet/member; tenet join {token}");
-        await site.EventuallyAsync("standby", "tenetctl get key --consistency=s | grep kept");
+        await site.TypeAsync("other", "tenetctl put later replicated");
+        await site.EventuallyAsync("standby", "tenetctl get later --consistency=s | grep replicated");
+        await site.TypeAsync("standby", $"systemctl stop tenet; rm -r /var/lib/tenet/member; tenet join {token} --no-start");
         Assert.Equal([$"{StoreName}:443"], proxy.AskedBy(hosts));
 
         // A member starts while its archive is away.
         proxy.Routes.Clear();
-        ToolResult changed = await site.TryAsync("standby", "tenet init --snapshot-count 5000");
+        ToolResult changed = await site.TryAsync("other", "tenet init --snapshot-count 5000");
         Assert.True(changed.ExitCode == 0 && changed.Errors.Contains("cannot write its backup", StringComparison.Ordinal), $"{changed}");
     }
 
