@@ -62,7 +62,7 @@ public sealed class GrpcProxy : IAsyncDisposable
     /// <exception cref="IOException">An address cannot be bound.</exception>
     public static async Task<GrpcProxy> StartAsync(GrpcProxyOptions options, ICallInvoker servers, CancellationToken cancellation = default)
     {
-        Upstream upstream = new(servers);
+        Upstream upstream = new(servers, options.HasNamedCertificate);
         KeyPrefix prefix = new(options.Namespace);
         RevisionOrder? order = options.SerializableOrdering ? new RevisionOrder(options.EndpointCount) : null;
         if (order is not null)

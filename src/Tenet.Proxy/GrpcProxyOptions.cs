@@ -33,6 +33,9 @@ public sealed record GrpcProxyOptions
     public Func<CancellationToken, Task<ReadOnlyMemory<byte>>> ServerMetrics { get; init; } =
         static _ => Task.FromException<ReadOnlyMemory<byte>>(new IOException("no server is known by a URL"));
 
+    /// <summary>True if the certificate for the servers has a name. Each call then tells them to ignore it.</summary>
+    internal bool HasNamedCertificate { get; init; }
+
     /// <summary>True to keep the series that name callers and keys in a server's metrics.</summary>
     internal bool MetricsNames { get; init; }
 

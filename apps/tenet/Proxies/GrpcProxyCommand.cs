@@ -87,7 +87,7 @@ internal sealed class GrpcProxyCommand
         _keepAliveMinTime = flags.Duration("grpc-keepalive-min-time", TimeSpan.FromSeconds(5), "minimum time between two pings of a client; clients that ping more often are disconnected");
         _keepAliveInterval = flags.Duration("grpc-keepalive-interval", TimeSpan.FromHours(2), "time without traffic after which a client is pinged");
         _keepAliveTimeout = flags.Duration("grpc-keepalive-timeout", TimeSpan.FromSeconds(20), "time to wait for the answer to such a ping before the connection is closed");
-        _cert = flags.Text("cert", "", "path of the client certificate for the etcd servers (PEM); it must have no common name (CN)");
+        _cert = flags.Text("cert", "", "path of the client certificate for the etcd servers (PEM); callers get no rights from its name");
         _key = flags.Text("key", "", "path of the private key of --cert (PEM)");
         _caCert = flags.Text("cacert", "", "path of the CA certificates that verify the certificates of the etcd servers (PEM)");
         _insecureSkipTlsVerify = flags.Switch("insecure-skip-tls-verify", false, "use TLS with the etcd servers but do not verify their certificates; for tests only");
@@ -159,6 +159,7 @@ internal sealed class GrpcProxyCommand
             ListenUrl = await ListenUrlAsync(listenTls is not null, invocation.Cancellation),
             ListenTls = listenTls is null ? null : new TlsServer(listenTls, ListenerKind.Clients, log),
             MetricsUrl = _metricsAddr.Value,
+            HasNamedCertificate = link.HasNamedCertificate,
             MetricsNames = _metricsNames.Value,
             HostWhitelist = _hostWhitelist.Value,
             EndpointCount = link.Count,

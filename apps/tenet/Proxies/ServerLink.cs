@@ -39,7 +39,7 @@ internal sealed class ServerLink
     {
         _secureIfUnsaid = tls is not null;
         if (tls is { CertFile.Length: > 0, KeyFile.Length: > 0 })
-            CheckNames(tls.CertFile, log);
+            HasNamedCertificate = IsNamed(tls.CertFile);
         Replace(endpoints);
         if (tls is not null || othersMayCome || _servers.Any(static server => server.IsSecure))
             _tls = new TlsClient(tls ?? TlsSettings.None, log);
@@ -47,6 +47,9 @@ internal sealed class ServerLink
 
     /// <summary>The TLS files for the servers; null without TLS.</summary>
     public TrustWatch? Files => _tls?.Watch;
+
+    /// <summary>True if the certificate had a common name or a URI at the start. Servers may take either for a user.</summary>
+    public bool HasNamedCertificate { get; }
 
     public int Count => _servers.Length;
 
@@ -121,37 +124,22 @@ internal sealed class ServerLink
         if (!server.IsSecure)
             return stream;
         Stream secure = await _tls!.OpenAsync(stream, server.Host, protocol, cancellation);
-        if (secure is not SslStream { LocalCertificate: X509Certificate2 shown } || DistinguishedName.CommonNameOf(shown.SubjectName.RawData) is not { Length: > 0 } name)
+        if (HasNamedCertificate || secure is not SslStream { LocalCertificate: X509Certificate2 shown } || DistinguishedName.CommonNameOf(shown.SubjectName.RawData) is not { Length: > 0 } name)
             return secure;
         await secure.DisposeAsync();
-        throw new IOException($"the renewed --cert has the common name {name}, so every client of the proxy would be that user. Issue one without a common name");
+        throw new IOException($"the renewed --cert has the common name {name}, so every client of the proxy would be that user. Restart the proxy, so that it tells the servers to ignore the name");
     }
 
-    /// <summary>
-    /// Refuses a certificate with a common name: the servers would treat all clients of the proxy as that user. A URI gets only a warning, because
-    /// the proxy cannot know whether the servers take it for a name.
-    /// </summary>
-    private static void CheckNames(string certFile, ILog log)
+    private static bool IsNamed(string certFile)
     {
-        Certificate certificate;
         try
         {
             using X509Certificate2 read = X509Certificate2.CreateFromPem(File.ReadAllText(certFile));
-            certificate = Certificate.Parse(read.RawData);
+            return Certificate.Parse(read.RawData) is { CommonName.Length: > 0 } or { Names.Uris.Count: > 0 };
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or FormatException)
         {
             throw new TlsSettingsException(failure.Message, failure);
-        }
-
-        if (certificate.CommonName.Length > 0)
-            throw new TlsSettingsException($"cert has non empty Common Name ({certificate.CommonName}): {certFile}");
-        if (certificate.Names.Uris is [var uri, ..])
-        {
-            log.Warn(
-                "the proxy's certificate has a URI: members with --client-cert-uri-identity take every client without a token for that user",
-                new("uri", uri),
-                new("advice", "give that user no role, or issue a certificate without a URI"));
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed partial class Upstream
         PassedAnswer? passed = null;
         try
         {
-            (TResponse? message, ResponseBody? body) = await pieces.BeginAsync(method, request, caller.Options(), cancellation);
+            (TResponse? message, ResponseBody? body) = await pieces.BeginAsync(method, request, OptionsOf(caller), cancellation);
             if (body is null)
                 return new Answer<TResponse>(message);
             passed = new PassedAnswer(body, account);
@@ -61,7 +61,7 @@ internal sealed partial class Upstream
     {
         try
         {
-            if (caller == default && invoker is IPiecewiseInvoker { ReadsInPieces: true })
+            if (caller == default && !hasNamedCertificate && invoker is IPiecewiseInvoker { ReadsInPieces: true })
                 return new Answer<TResponse>(await invoker.UnaryAsync(method, request, SmallOnly, cancellation));
         }
         catch (CallException failure)

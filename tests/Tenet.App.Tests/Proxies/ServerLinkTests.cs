@@ -17,7 +17,7 @@ public sealed class ServerLinkTests
         Assert.Equal(["http://127.0.0.1:1"], new ServerLink(endpoints.Split(','), null, othersMayCome: false, NoLog.Instance).Complete(new()).Endpoints);
 
     [Fact]
-    public async Task A_certificate_that_would_make_all_clients_one_user_is_refused_after_a_renewal_and_a_URI_is_warned_of()
+    public async Task A_name_that_only_a_renewal_brings_is_refused_because_the_calls_do_not_hide_it()
     {
         using TemporaryDirectory directory = new();
         using TestAuthority authority = new(directory.Path);
@@ -27,10 +27,11 @@ public sealed class ServerLinkTests
             ListenClientUrls = [EtcdUrl.Parse("https://127.0.0.1:0")],
             ClientTls = new TlsSettings { CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = authority.File },
         });
-        TestPair pair = authority.Issue("proxy", "", "spiffe://example.test/proxy");
-        RecordingLog log = new();
-        ServerLink link = new([member.Urls[0]], new TlsSettings { CertFile = pair.CertFile, KeyFile = pair.KeyFile, TrustedCaFile = authority.File }, othersMayCome: false, log);
-        Assert.Contains(log.Lines, static line => line.Contains("spiffe://example.test/proxy", StringComparison.Ordinal));
+        ServerLink LinkWith(TestPair pair) =>
+            new([member.Urls[0]], new TlsSettings { CertFile = pair.CertFile, KeyFile = pair.KeyFile, TrustedCaFile = authority.File }, othersMayCome: false, NoLog.Instance);
+        Assert.True(LinkWith(authority.Issue("spiffe", "", "spiffe://example.test/proxy")).HasNamedCertificate);
+        ServerLink link = LinkWith(authority.Issue("proxy", ""));
+        Assert.False(link.HasNamedCertificate);
         Assert.False((await link.ReadMetricsAsync(default)).IsEmpty);
 
         authority.Issue("proxy", "root");

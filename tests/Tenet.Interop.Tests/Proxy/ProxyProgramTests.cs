@@ -88,14 +88,13 @@ public sealed partial class ProxyProgramTests
         using HttpClient http = new(handler);
         Assert.Contains("etcd_server_has_leader 1", await http.GetStringAsync(new Uri($"https://{proxy.Endpoint}/metrics")));
 
-        // With a common name in the proxy's certificate, all its clients would act as that user.
-        foreach (ServerBinary binary in new[] { Binaries.Subject, Binaries.NewEtcd })
-        {
-            await using RunningProgram named = RunningProgram.Start(
-                binary, ["grpc-proxy", "start", "--listen-addr", $"127.0.0.1:{Ports.Next()}", "--endpoints", url, "--cert", alice.CertFile, "--key", alice.KeyFile, "--cacert", authority.File]);
-            Assert.Equal(1, await named.EndsAsync());
-            Assert.Contains($"cert has non empty Common Name (alice): {alice.CertFile}", named.Log);
-        }
+        // etcd takes alice's certificate for her. Behind the proxy it ignores the name.
+        string[] asAlice = ["--endpoints", url, "--cacert", authority.File, "--cert", alice.CertFile, "--key", alice.KeyFile];
+        foreach (string command in new[] { "user add root:secret", "user grant-role root root", "user add alice --no-password", "user grant-role alice root", "auth enable", "get a" })
+            Assert.Equal(0, (await Tool.RunAsync(Binaries.Etcdctl, [.. asAlice, .. command.Split(' ')])).ExitCode);
+        await using ProxyProgram named = await ProxyProgram.StartAsync(Binaries.Built("tenet"), "grpc-proxy", asAlice);
+        Assert.Contains("user name is empty", (await named.EtcdctlAsync("get", "a")).Errors);
+        Assert.Equal("a\n1\n", (await named.EtcdctlAsync("--user", "root:secret", "get", "a")).Output);
     }
 
     [InteropFact]
