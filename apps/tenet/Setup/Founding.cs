@@ -35,6 +35,9 @@ internal sealed class Founding(Installation installation, RestoreFlags source, A
         ["auto-compaction-retention"] = "24h",
         ["upkeep"] = "auto",
         ["client-cert-gateway-identity"] = "true",
+
+        // A standby keeps its place as a learner, and each new voter needs one. All members must have the same limit from their first entry on.
+        ["max-learners"] = "8",
     };
 
     private readonly MemberEnvironment _environment =

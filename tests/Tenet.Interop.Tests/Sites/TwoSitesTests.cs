@@ -66,10 +66,10 @@ public sealed class TwoSitesTests(ITestOutputHelper output) : IAsyncLifetime
     {
         Directory.CreateDirectory(_far["archive"]);
         _token = await _main[0].ServeAsync([.. Step("A preferred leader")[0][1..], "--backup-url", Archive, Linked(_main[0])]);
-        await _main[1].ServeAsync("join", _token, Linked(_main[1]));
-        await _far.ServeAsync([.. Step("A standby")[0][1..], Linked(_far)]);
 
-        // The standby has the only place for a learner by now.
+        // The standby comes first, and keeps no voter out.
+        await _far.ServeAsync([.. Step("A standby")[0][1..], Linked(_far)]);
+        await _main[1].ServeAsync("join", _token, Linked(_main[1]));
         await _main[2].ServeAsync("join", _token, Linked(_main[2]));
         Assert.DoesNotMatch("leader-priority|standby:", await File.ReadAllTextAsync(_main[2]["tenet.yaml"]));
         await _main[0].ControlAsync("user", "add", "app:secret");

@@ -19,7 +19,7 @@ internal static class PkiErrors
 
     /// <summary>A further standby, or the second voter, has to join as a learner, and standbys have all places for learners.</summary>
     public static EtcdError NoPlaceBesideStandby { get; } =
-        new(StatusCode.FailedPrecondition, "this machine has to join as a learner, and a standby has that place: raise max-learners on all machines, or remove the standby first");
+        new(StatusCode.FailedPrecondition, "this machine has to join as a learner, and a standby has that place: run 'tenet init --max-learners 8' on all members, and repeat this command with that flag");
 
     /// <summary>A certificate's name has at most 64 characters, and names that begin with <c>tenet:</c> are the members'.</summary>
     public static EtcdError BadUserName { get; } = new(StatusCode.InvalidArgument, "a user with a certificate needs a name of 1 to 64 characters that does not begin with 'tenet:'");
