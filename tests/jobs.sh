@@ -87,6 +87,8 @@ long many-users      240s  project=Interop needs=native tests=.Setup.ManyUsersTe
 long lost-clusters   240s  project=Interop needs='native etcd s3 faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
 long refusals        150s  project=Interop needs=native tests=.Setup.RefusalTests.
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
+long lagging-standby 150s  project=Interop needs=native tests=.LaggingStandbyTests. reads=docs/operations/sites.md
+long issued-proxy     60s  project=Interop needs=native tests=.IssuedProxyTests. reads=docs/operations/proxies.md
 # The released tenetctl gives its first renewal five seconds, and spends them in the JIT compiler on a busy machine.
 long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh alone=yes
 long life            300s  command='tests/life/run.sh 7 10 18 19' needs=native reads='tests/life tests/gray/lab.py' alone=yes

@@ -7,7 +7,7 @@ namespace Tenet.Offline.Archives;
 /// <summary>What a restore has to add to the revision, so that no client of any timeline sees it go back.</summary>
 internal sealed class RevisionBump(Timelines timelines, ArchivedState restored)
 {
-    private const ulong Step = 1_000_000_000;
+    public const ulong Step = 1_000_000_000;
 
     private readonly long _highest = timelines.Relatives(restored.Timeline).Append(restored.Timeline).Max(static each => each.HighestRevision);
 

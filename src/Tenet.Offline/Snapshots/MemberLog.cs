@@ -51,6 +51,9 @@ internal sealed class MemberLog
 
     public ulong Last { get; private set; }
 
+    /// <summary>The last entry that the log shows as committed.</summary>
+    public ulong Committed => Math.Max(_snapshot, Math.Min(_commit, Last));
+
     /// <summary>Why there may be later writes than <see cref="Entries"/> has; null if there are none.</summary>
     public string? Problem { get; }
 

@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
@@ -8,20 +9,19 @@ using Tenet.Server;
 using Tenet.Server.Features.Archive;
 using Tenet.Server.Features.Sites;
 using Tenet.Server.Startup;
-using Tenet.Server.Telemetry;
 using Tenet.State.Alarms;
+using Tenet.State.Backends;
 using Tenet.State.Members;
 
 namespace Tenet.Offline.Standbys;
 
-/// <summary>Restores a cluster of one from a standby's own data (docs/spec/sites.md). After a crash the standby is as it was, or <see cref="IsHalfDone"/>.</summary>
+/// <summary>
+/// Restores a cluster of one from a standby's own data and the archive's later entries (docs/spec/sites.md). The standby's files are only read, until
+/// <see cref="SetAside"/>. From then on it <see cref="IsHalfDone"/>.
+/// </summary>
 internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment environment)
 {
-    private const ulong RevisionBump = 1_000_000_000;
     private const int TokenBytes = 16;
-
-    /// <summary>The archive may be in the lost site.</summary>
-    private static readonly TimeSpan ArchiveTimeout = TimeSpan.FromSeconds(5);
 
     private readonly IFileSystem _files = environment.Files;
 
@@ -42,21 +42,56 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
         return WholeFile.Read(_files, path) is { } text ? TimelineOrigin.Parse(text, path) : null;
     }
 
-    /// <summary>Builds the new data, and sets the standby's aside.</summary>
-    /// <exception cref="IOException">The standby's data cannot be used.</exception>
-    public async Task BuildAsync(StandbyNote note)
-    {
-        // The lock of the log keeps the standby from starting meanwhile.
-        RecoveredMember standby = Open();
-        using (standby.Log)
-        {
-            using (standby.Backend)
-                RequireUsable(standby, note);
-            await RestoreAsync(standby, note);
-        }
+    /// <summary>Keeps the standby and another take-over from starting, until the result is disposed.</summary>
+    /// <exception cref="IOException">One of them runs.</exception>
+    public IDisposable Lock() => TryLock() ?? throw new IOException("the standby still runs. Stop it, and repeat this command");
 
-        Replace(options.MemberDirectory, Path.Combine(options.DataDirectory, DataFiles.Removed));
+    /// <summary>Deletes what a killed take-over has built, unless it is half done or the data is in use.</summary>
+    /// <returns>True if there was something.</returns>
+    public bool CleanUp()
+    {
+        using IDisposable? held = _files.DirectoryExists(Staged.DataDirectory) && _files.FileExists(options.BackendPath) ? TryLock() : null;
+        if (held is not null)
+            Discard();
+        return held is not null;
     }
+
+    /// <summary>Deletes what was built, unless the standby's data is set aside. The caller holds the <see cref="Lock"/>.</summary>
+    public void Discard()
+    {
+        if (IsHalfDone)
+            return;
+        _files.DeleteDirectory(Staged.EffectiveWalDirectory);
+        _files.DeleteDirectory(Staged.DataDirectory);
+    }
+
+    /// <summary>Builds the new data. The caller holds the <see cref="Lock"/>.</summary>
+    /// <exception cref="IOException">The standby's data cannot be used.</exception>
+    public async Task BuildAsync(StandbyNote note, ArchiveLead lead)
+    {
+        Discard();
+        DurableDirectory.Create(_files, Staged.DataDirectory);
+        MemberOptions alone = new FoundingFiles(Staged, environment).Alone(Convert.ToHexStringLower(environment.Secrets(TokenBytes)));
+        string database = Path.Combine(Staged.DataDirectory, SnapshotRestore.SourceDatabase);
+        RestoreOptions restore = SnapshotRequest.For(alone, environment, database) with { SkipHashCheck = true, WalDirectory = Staged.WalDirectory ?? "" };
+        (MemberLog log, ulong applied) = Copy(restore with { Snapshot = options.BackendPath }, database);
+        ulong last = log.Entries.Any() ? log.Last : applied;
+        if (log.Owner.ClusterID != note.ClusterId || last < note.Index || (lead.Entries is [var first, ..] && last + 1 < first.Index))
+            throw new IOException($"{log.Problem ?? "the log of this standby lacks entries that it once had"}. Restore the cluster from its backup");
+        if (log.Problem is { } problem)
+            environment.Log.Warn(problem);
+
+        // Also the entries after the commit index: the main site may have acknowledged them.
+        (ulong index, long revision) = ArchiveReplay.ApplyLog(_files, database, lead.Join(log.Entries));
+        RequireUsable(database, log.Owner.NodeID);
+        string cluster = HexId.Text(InitialMap.Of(alone.InitialCluster, alone.Name, alone.InitialClusterToken).ClusterId);
+        ArchivePoint fork = new(index, revision, lead.Time > note.Time ? lead.Time : note.Time);
+        TimelineOrigin origin = lead.Origin(cluster, HexId.Text(note.ClusterId), fork, environment.Clock.GetUtcNow());
+        await SnapshotRequest.RunAsync(restore with { RevisionBump = origin.RevisionBump, Origin = origin, CleansUp = true }, environment with { Log = NoLog.Instance });
+        note.Write(_files, Staged.MemberDirectory);
+    }
+
+    public void SetAside() => Replace(options.MemberDirectory, Path.Combine(options.DataDirectory, DataFiles.Removed));
 
     public void PutInPlace()
     {
@@ -71,60 +106,37 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
         _files.DeleteDirectory(Staged.DataDirectory);
     }
 
-    private static void RequireUsable(RecoveredMember standby, StandbyNote note)
+    private IFile? TryLock()
     {
-        if (new MemberStore(standby.Backend).Current.Find(standby.MemberId) is { IsLearner: false })
+        IFile database = _files.Open(options.BackendPath, FileOpenMode.Existing, FileAccess.Read);
+        if (database.TryLock(FileLockKind.Flock))
+            return database;
+        database.Dispose();
+        return null;
+    }
+
+    /// <summary>Copies the standby's database, or a newer one that it has received and not put in place yet.</summary>
+    /// <returns>The log after the copy's last entry, and that entry.</returns>
+    private (MemberLog Log, ulong Applied) Copy(RestoreOptions source, string database)
+    {
+        _files.DeleteFile(database);
+        new SnapshotRestore(_files, environment.Log, Output.NoProgress.Instance).CopyDatabase(source, database);
+        EntryId applied;
+        using (Backend copy = Backend.Open(_files, database, new BackendOptions { ReadOnly = true }))
+            applied = copy.LastApplied;
+        MemberLog log = new(_files, options.EffectiveWalDirectory, applied);
+        return log.ReceivedIn(options.SnapshotDirectory, applied.Index) is { } received && received != source.Snapshot
+            ? Copy(source with { Snapshot = received }, database)
+            : (log, applied.Index);
+    }
+
+    private void RequireUsable(string database, ulong id)
+    {
+        using Backend copy = Backend.Open(_files, database, new BackendOptions { ReadOnly = true });
+        if (new MemberStore(copy).Current.Find(id) is { IsLearner: false })
             throw new IOException("this member votes, so it is no standby. If its majority is lost for good, start it once with --force-new-cluster");
-        if (standby.ClusterId != note.ClusterId || standby.Snapshot.Index + (ulong)standby.Entries.Count < note.Index)
-            throw new IOException("the log of this standby lacks entries that it once had. Restore the cluster from its backup");
-        if (new AlarmStore(standby.Backend).All.Contains(new Alarm(standby.MemberId, Protocol.Etcdserverpb.AlarmType.Corrupt)))
+        if (new AlarmStore(copy).All.Contains(new Alarm(id, Protocol.Etcdserverpb.AlarmType.Corrupt)))
             throw new IOException("the cluster has found the data of this standby corrupt. Restore the cluster from its backup");
-    }
-
-    private RecoveredMember Open()
-    {
-        MemberEnvironment quiet = environment with { Log = NoLog.Instance, BackendLockTimeout = TimeSpan.Zero };
-        try
-        {
-            return new MemberRecovery(options with { ForceNewCluster = false }, quiet, new WalMeter(new MemberMetrics(environment.Metrics))).Restart();
-        }
-        catch (MemberStartException locked) when (locked.InnerException is TimeoutException)
-        {
-            throw new IOException("the standby still runs. Stop it, and repeat this command", locked);
-        }
-    }
-
-    private async Task RestoreAsync(RecoveredMember standby, StandbyNote note)
-    {
-        _files.DeleteDirectory(Staged.EffectiveWalDirectory);
-        _files.DeleteDirectory(Staged.DataDirectory);
-        DurableDirectory.Create(_files, Staged.DataDirectory);
-        MemberOptions alone = new FoundingFiles(Staged, environment).Alone(Convert.ToHexStringLower(environment.Secrets(TokenBytes)));
-        string database = Path.Combine(Staged.DataDirectory, SnapshotRestore.SourceDatabase);
-        RestoreOptions restore = SnapshotRequest.For(alone, environment, database) with { SkipHashCheck = true, WalDirectory = Staged.WalDirectory ?? "" };
-        new SnapshotRestore(_files, environment.Log, Output.NoProgress.Instance).CopyDatabase(restore with { Snapshot = options.BackendPath }, database);
-
-        // Also the entries after the commit index: the main site may have acknowledged them.
-        (ulong index, long revision) = ArchiveReplay.ApplyLog(_files, database, standby.Entries);
-        string cluster = HexId.Text(InitialMap.Of(alone.InitialCluster, alone.Name, alone.InitialClusterToken).ClusterId);
-        string parent = HexId.Text(note.ClusterId);
-        TimelineOrigin origin = new(cluster, parent, await RootOfAsync(parent), new ArchivePoint(index, revision, note.Time), RevisionBump, environment.Clock.GetUtcNow());
-        await SnapshotRequest.RunAsync(restore with { RevisionBump = RevisionBump, Origin = origin, CleansUp = true }, environment with { Log = NoLog.Instance });
-        note.Write(_files, Staged.MemberDirectory);
-    }
-
-    private async Task<string> RootOfAsync(string cluster)
-    {
-        string? Read() => environment.OpenArchive(options) is { } archive ? Timelines.Read(archive, environment.StartCancellation).Find(cluster)?.Root : null;
-        try
-        {
-            return await Task.Run(Read).WaitAsync(ArchiveTimeout) ?? cluster;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or TimeoutException)
-        {
-            environment.Log.Warn("the archive cannot be read. If it is lost, give the new cluster another --backup-url", new LogField("error", failure.Message));
-            return cluster;
-        }
     }
 
     private void Replace(string from, string to) => new FoundingFiles(options, environment).Replace(from, to);
