@@ -81,10 +81,7 @@ public sealed class MachineAuditTests
         File.Delete(first[Log]);
         Directory.CreateDirectory(first[Log]);
 
-        RunningProgram joining = second.Start("join", token, "--audit-log", second[Log]);
-        await Eventually.TrueAsync("it is refused", complaint => Task.FromResult(joining.Log.Contains("cannot write its audit log", StringComparison.Ordinal) || complaint.Note(joining.Log)));
-        await joining.KillAsync();
-        Assert.All(Directory.GetFiles(second["pki"], "*", SearchOption.AllDirectories), static file => Assert.Contains("member", Path.GetFileName(file)));
+        await second.RefusesAsync("cannot write its audit log", "join", token, "--audit-log", second[Log], "--timeout", "1s");
 
         Directory.Delete(first[Log]);
         await second.ServeAsync("join", token, "--audit-log", second[Log]);

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Setup;
 

@@ -3,7 +3,6 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.RegularExpressions;
 using Tenet.Client.Calls;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Protocol.Calls;
 
 namespace Tenet.Interop.Tests.Setup;
