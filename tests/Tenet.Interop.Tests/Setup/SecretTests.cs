@@ -98,7 +98,7 @@ public sealed partial class SecretTests : IAsyncLifetime
         ToolResult status = await _first.TryControlAsync("--endpoints", member, "status", "--debug", "--bundle", _first["bundle"]);
         ToolResult login = await _first.TryControlAsync("--endpoints", endpoint, "--debug", $"--user=me:{Secret}", $"--auth-jwt-token={Secret}", "get", "a");
         ToolResult refused = await _first.RunAsync("tenet", "grpc-proxy", "start", $"--endpoints={endpoint}");
-        ToolResult check = await _first.RunAsync("tenet", "check-settings", $"/proc/{server.Id}");
+        ToolResult check = await _first.RunAsync("tenet", "check-settings", ProcessDirectory(flags, variables));
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AutomaticDecompression = DecompressionMethods.All });
         string pages = await ReadRoutesAsync(http, $"http://{gateway}", peer, $"http://{proxy}");
 
@@ -107,6 +107,16 @@ public sealed partial class SecretTests : IAsyncLifetime
         string[] printed = [status.Output, status.Errors, login.Errors, refused.Errors, check.Output, server.Log, forwarder.Log, grpc.Log];
         foreach (string text in printed.Append(pages).Append(await File.ReadAllTextAsync(_first["bundle"])))
             Assert.DoesNotContain(text.Split('\n'), static line => line.Contains(Secret, StringComparison.Ordinal));
+    }
+
+    /// <summary>Like the member's directory in /proc. The real one names dotnet as the program, unless the member is native.</summary>
+    private string ProcessDirectory(string[] flags, Dictionary<string, string> variables)
+    {
+        string directory = Directory.CreateDirectory(_first["process"]).FullName;
+        File.WriteAllText($"{directory}/cmdline", string.Concat(flags.Prepend("tenet").Select(static word => word + "\0")));
+        File.WriteAllText($"{directory}/environ", string.Concat(variables.Select(static variable => $"{variable.Key}={variable.Value}\0")));
+        Directory.CreateSymbolicLink($"{directory}/root", "/");
+        return directory;
     }
 
     private static Task SaysAsync(RunningProgram program, string line) =>
