@@ -119,7 +119,7 @@ class Operator:
     def join(self):
         self.admit(Machine(self.network), "join")
 
-    @operation(5, lambda cluster: len(cluster.voters) > 1 and not cluster.standby)
+    @operation(5, lambda cluster: not cluster.standby)
     def join_standby(self):
         self.admit(Machine(self.network), "join as standby", "--standby")
 
@@ -138,8 +138,7 @@ class Operator:
     @operation(3, lambda cluster: len(cluster.members) > 1)
     def remove(self, machine=None):
         cluster = self.cluster
-        # A single voter cannot grow beside a standby.
-        machine = machine or (cluster.standby if len(cluster.voters) < 3 else None) or self.dice.choice(cluster.members)
+        machine = machine or (cluster.standby if len(cluster.voters) == 1 else self.dice.choice(cluster.members))
         is_off = (len(cluster.voters) > 2 or machine is cluster.standby) and self.chance(0.4)
         did("remove, while off" if is_off else "remove", machine)
         member_id, = [f"{member['ID']:x}" for member in cluster.listed()["members"] if member["name"] == machine.name]
@@ -167,7 +166,7 @@ class Operator:
 
     def join_again(self, machine):
         self.cluster.former.remove(machine)
-        has_no_place = machine.is_set_as_standby and (self.cluster.standby or len(self.cluster.voters) < 2)
+        has_no_place = machine.is_set_as_standby and self.cluster.standby
         if has_no_place or self.chance(0.3):
             machine.succeed("tenet", "reset", "--yes")
             machine.is_set_as_standby = False
@@ -500,7 +499,7 @@ class Operator:
         cluster.withdraw(Files.all_of(*others), "before a new join")
         self.set_up(first, "init", f"--restore={point}")
         cluster.begin(first)
-        for machine in others:
+        for machine in self.shuffled(others):
             self.admit(machine, "join after a restore")
 
     @operation(7, lambda cluster: cluster.standby)
