@@ -86,9 +86,6 @@ internal sealed class Machine : IMachine
     /// <summary>A standby never learns that its leader has lost the quorum. So a quorum must have confirmed its reads lately.</summary>
     public bool HasLeader => Connected?.StandbyLagSeconds < LagSecondsMax;
 
-    /// <inheritdoc cref="LastLeader.IsRecent"/>
-    public bool? HadLeader => HasLeader ? true : LastLeader.IsRecent;
-
     /// <summary>The later clusters beside which this one goes on.</summary>
     public IReadOnlyDictionary<ulong, Beside> Beside => _beside ??= StoredVerdict.ReadBeside(Files);
 

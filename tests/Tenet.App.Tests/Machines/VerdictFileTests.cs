@@ -16,9 +16,9 @@ public sealed class VerdictFileTests : IDisposable
     [Theory]
     [InlineData(1, true)]
     [InlineData(60, false)]
-    [InlineData(-3_600, null)]
-    [InlineData(null, null)]
-    public void The_time_without_a_leader_goes_on_across_a_restart(int? secondsAgo, bool? atStart)
+    [InlineData(-3_600, true)]
+    [InlineData(null, true)]
+    public void The_time_without_a_leader_goes_on_across_a_restart(int? secondsAgo, bool atStart)
     {
         VirtualClock clock = new();
         MemberOptions member = new() { Name = "n1", DataDirectory = _scratch.Path };

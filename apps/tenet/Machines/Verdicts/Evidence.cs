@@ -7,8 +7,10 @@ namespace Tenet.App.Machines;
 /// <param name="Stored">Its last verdict.</param>
 internal sealed record Evidence(ClusterRecord Own, Verdict Stored)
 {
+    public bool HasLeader { get; init; }
+
     /// <inheritdoc cref="LastLeader.IsRecent"/>
-    public bool? HadLeader { get; init; }
+    public bool HadLeader { get; init; }
 
     /// <summary>True if the member is about to start with <c>force-new-cluster</c>.</summary>
     public bool WouldForce { get; init; }
@@ -48,8 +50,6 @@ internal sealed record Answer(string Url, string Key, ulong Process, JoinRespons
 
     /// <summary>True if it has said that it has a leader.</summary>
     public bool Serves => Response is { Machine: not null, IsWaiting: false };
-
-    public bool HadLeader => Serves || Response.HadLeader;
 }
 
 /// <summary>A later cluster.</summary>

@@ -30,7 +30,8 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
         Answer[] kin = [.. answers.Where(IsKin)];
         return new Evidence(own, stored)
         {
-            HadLeader = machine.HadLeader,
+            HasLeader = machine.HasLeader,
+            HadLeader = machine.LastLeader.IsRecent,
             WouldForce = machine.Options.Member.ForceNewCluster && machine.Running is null,
             Original = kin.Select(OriginalIn).FirstOrDefault(static url => url is not null),
             Peers = [.. kin.Where(answer => !IsTwin(answer))],

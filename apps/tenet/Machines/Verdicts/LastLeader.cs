@@ -10,32 +10,21 @@ internal sealed class LastLeader(MemberOptions member, TimeProvider clock)
     private const int ElectionTimeouts = 5;
 
     private readonly TimeSpan _election = ElectionTimeouts * (member.ElectionTimeout > TimeSpan.FromSeconds(1) ? member.ElectionTimeout : TimeSpan.FromSeconds(1));
-    private volatile Sighting _last = new(clock.GetTimestamp(), AgeOf(PathOf(member), clock.GetUtcNow()));
+    private long _seenAt = clock.GetTimestamp() - (long)(AgeOf(PathOf(member), clock.GetUtcNow()).TotalSeconds * clock.TimestampFrequency);
 
-    /// <summary>False after longer than an election takes. Null while that time has not passed since the start, and nothing is known of the time before.</summary>
-    public bool? IsRecent
-    {
-        get
-        {
-            Sighting last = _last;
-            if (clock.GetElapsedTime(last.At) + last.Age.GetValueOrDefault() > _election)
-                return false;
-            return last.Age is null ? null : true;
-        }
-    }
+    /// <summary>False after longer than an election takes. Without the file, that time counts from the start.</summary>
+    public bool IsRecent => clock.GetElapsedTime(Volatile.Read(ref _seenAt)) <= _election;
 
     /// <summary>Notes that the member has a leader. There is no fsync, because a boot takes longer than an election anyway.</summary>
     /// <exception cref="IOException">It is noted only in memory.</exception>
     public void Note()
     {
-        _last = new Sighting(clock.GetTimestamp(), TimeSpan.Zero);
+        Volatile.Write(ref _seenAt, clock.GetTimestamp());
         OsFileSystem.Instance.Open(PathOf(member), FileOpenMode.Truncate, FileAccess.ReadWrite).Dispose();
     }
 
     private static string PathOf(MemberOptions member) => Path.Combine(member.MemberDirectory, DataFiles.Served);
 
     /// <summary>A time in the future shows only that the clock is wrong.</summary>
-    private static TimeSpan? AgeOf(string path, DateTimeOffset now) => File.Exists(path) && now - File.GetLastWriteTimeUtc(path) is { Ticks: >= 0 } age ? age : null;
-
-    private sealed record Sighting(long At, TimeSpan? Age);
+    private static TimeSpan AgeOf(string path, DateTimeOffset now) => File.Exists(path) && now - File.GetLastWriteTimeUtc(path) is { Ticks: > 0 } age ? age : TimeSpan.Zero;
 }

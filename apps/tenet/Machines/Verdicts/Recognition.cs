@@ -27,7 +27,7 @@ internal sealed class Recognition(Machine machine, TimeProvider clock, ILog log)
         response.Successions.AddRange(record.Successions.Select(static succession => new SentSuccession { Succession = succession }));
         if (shown is null || !(shown.IsOf(record, now) || shown.IsOf(record.OldCa, now)))
             return response;
-        (response.Machine, response.IsWaiting, response.HadLeader) = (machine.Identity(record), !machine.HasLeader, machine.HadLeader == true);
+        (response.Machine, response.IsWaiting, response.HadLeader) = (machine.Identity(record), !machine.HasLeader, machine.LastLeader.IsRecent);
         response.Beside.Add(machine.Beside.ToDictionary());
         response.MovedPeers.Add(machine.News.MovedPeers.All);
 

@@ -29,13 +29,10 @@ internal sealed record Verdict(Standing Standing, string Reason, RecordedSuccess
 
     public static Verdict Superseded(RecordedSuccession? by)
     {
-        string cause = by switch
-        {
-            { IsGivingUp: true } => "the cluster was ended with 'tenet give-up'",
-            { StandbyKey.Length: > 0 } => "a standby has taken over from this machine's cluster",
-            _ => "the cluster was restored without this machine, or force-new-cluster has dropped it",
-        };
-        return new(Standing.Superseded, $"{cause}. To join the other cluster, {WayBack}. If this one has the data that counts, run 'tenet overrule'", by);
+        string cause = by is { IsGivingUp: true }
+            ? "the cluster was ended with 'tenet give-up'"
+            : "the cluster was restored without this machine, or a standby or force-new-cluster has taken over";
+        return new(Standing.Superseded, $"{cause}: {WayBack}. If its cluster has the data that counts, run 'tenet overrule'", by);
     }
 
     public static Verdict CloneOf(string original) => new(

@@ -24,7 +24,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     private readonly ConcurrentDictionary<string, bool> _ownUrls = new();
 
     private readonly Recent<string, bool> _askedLately = new(clock, TimeSpan.FromMinutes(1));
-    private readonly bool _wasOff = machine.LastLeader.IsRecent == false;
+    private readonly bool _wasOff = !machine.LastLeader.IsRecent;
     private HashSet<(string Url, long? ConnectedSince)> _connections = [];
     private bool _hasServingPeer;
 
@@ -151,7 +151,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
 
     private void Learn(Answer peer, ClusterRecord own)
     {
-        _hasServingPeer |= !peer.Response.IsWaiting || peer.HadLeader;
+        _hasServingPeer |= !peer.Response.IsWaiting;
         if (peer.Process == machine.Process)
             _ownUrls[peer.Url] = true;
         if (peer.Revision > own.Revision)

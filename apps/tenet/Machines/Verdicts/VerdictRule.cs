@@ -31,15 +31,17 @@ internal static class VerdictRule
         // A standby that is still in this cluster has not taken over. A copy of its disk has.
         if (StandbyOf(later, evidence) is { } standby)
             return evidence.Peers.Any(peer => standby.HasKey(peer.Key)) ? Beside.Kept : null;
-        if (byPeers == Beside.Heard || evidence.Peers.Any(static peer => peer.HadLeader))
+        if (byPeers == Beside.Heard || evidence.Peers.Any(static peer => peer.Serves))
             return Beside.Heard;
 
         // systemd repeats the start, also while the other side is down. So only a peer that runs can take a verdict back.
         if (evidence.Stored.Succession?.ClusterId == later.Succession.ClusterId)
             return null;
-        if (later.Known == Beside.Heard || evidence.HadLeader == true)
+        if (later.Known == Beside.Heard || evidence.HasLeader)
             return Beside.Heard;
-        return evidence.HadLeader is null ? Beside.Undecided : null;
+
+        // An election may be under way. Its result shows whether the cluster was lost.
+        return evidence.HadLeader || evidence.Peers.Any(static peer => peer.Response.HadLeader) ? Beside.Undecided : null;
     }
 
     /// <summary>A machine that was off may know the standby only from its peers.</summary>
