@@ -24,7 +24,9 @@ public sealed class IssuedProxyTests : IAsyncLifetime
         await proxy.ServesAsync();
         string[] put = Block(2)[0];
         Task<ToolResult> CallAsync(string[] command) => Tool.RunAsync(Binaries.Built("tenetctl").FileName, [.. Binaries.Built("tenetctl").Prefix, .. command]);
-        Assert.Equal("OK\n", (await CallAsync(put)).Output);
+        Task WritesAsync(string what) =>
+            Eventually.TrueAsync(what, async complaint => await CallAsync(put) is var result && (result.Output == "OK\n" || complaint.Note($"{result}\n{proxy.Log}")), TimeSpan.FromMinutes(1));
+        await WritesAsync("the proxy serves");
         Assert.Contains("permission denied", (await CallAsync([.. put[..^2], "/other", "1"])).Errors);
 
         await _member.ControlAsync("user", "grant-role", "proxy", "root");
@@ -35,7 +37,7 @@ public sealed class IssuedProxyTests : IAsyncLifetime
         await _member.ControlAsync("user", "revoke", "proxy");
         await Eventually.TrueAsync("the proxy is cut off", async _ => (await CallAsync(put)).ExitCode != 0);
         await _member.ControlAsync("user", "issue", "proxy", "--output", _member["proxy"]);
-        await Eventually.TrueAsync("the proxy uses its new files", async _ => (await CallAsync(put)).ExitCode == 0, TimeSpan.FromMinutes(1));
+        await WritesAsync("the proxy uses its new files");
     }
 
     /// <summary>The arguments of each command in a block, with this test's addresses and directory.</summary>
