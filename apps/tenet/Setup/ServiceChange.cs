@@ -1,7 +1,7 @@
-using System.Security.Cryptography;
 using System.Text;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Hashes;
 using Tenet.Server;
 
 namespace Tenet.App.Setup;
@@ -101,5 +101,5 @@ internal static class ServiceChange
         OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(to)!);
     }
 
-    private static string Hash() => string.Join('\n', Files.Select(static file => File.Exists(file) ? Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))) : ""));
+    private static string Hash() => string.Join('\n', Files.Select(static file => File.Exists(file) ? Convert.ToHexString(Sha256.Of(File.ReadAllBytes(file))) : ""));
 }
