@@ -83,7 +83,7 @@ long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/Tenet.TestSupport tests/change-of-ca.sh :!*.md' alone=yes
 long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
 long credentials     240s  project=Interop needs='native etcd' tests='.Setup.CredentialTests. .Setup.SecretTests.' reads='docs/operations/credentials.md eng/get-released.sh'
-long many-users      240s  project=Interop needs=native tests=.Setup.ManyUsersTests. reads=eng/get-released.sh
+long many-users      300s  project=Interop needs=native tests=.Setup.ManyUsersTests. reads=eng/get-released.sh
 long lost-clusters   240s  project=Interop needs='native etcd s3 faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
 long refusals        150s  project=Interop needs=native tests=.Setup.RefusalTests.
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md

@@ -1,5 +1,4 @@
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.State.Auth;
 
