@@ -141,10 +141,10 @@ public sealed class ManyUsersTests(ITestOutputHelper output) : IAsyncLifetime
         ByteString publicKey = ByteString.CopyFrom(key.ExportSubjectPublicKeyInfo());
         CallOptions options = new() { Timeout = Eventually.Limit };
         Stopwatch elapsed = Stopwatch.StartNew();
-        await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = callers }, async (number, _) =>
+        await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = callers }, async (number, cancellation) =>
         {
-            await client.Invoker.UnaryAsync(ClientMethod.Of(Routes.UserAdd), new AuthUserAddRequest { Name = $"{prefix}{number}", Options = new() { NoPassword = true } }, options);
-            await client.Invoker.UnaryAsync(ClientMethod.Of(Routes.PkiIssue), new IssueRequest { User = $"{prefix}{number}", PublicKey = publicKey, Seconds = seconds }, options);
+            await client.Invoker.UnaryAsync(ClientMethod.Of(Routes.UserAdd), new AuthUserAddRequest { Name = $"{prefix}{number}", Options = new() { NoPassword = true } }, options, cancellation);
+            await client.Invoker.UnaryAsync(ClientMethod.Of(Routes.PkiIssue), new IssueRequest { User = $"{prefix}{number}", PublicKey = publicKey, Seconds = seconds }, options, cancellation);
         });
         output.WriteLine($"{count} users in {elapsed.Elapsed.TotalSeconds:F1} s; the record has {RecordBytes} bytes");
     }
