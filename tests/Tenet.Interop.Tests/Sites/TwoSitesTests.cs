@@ -38,7 +38,7 @@ public sealed class TwoSitesTests(ITestOutputHelper output) : IAsyncLifetime
         await TakeOverAsync(round: 1);
 
         Assert.Equal(1, await _main[0].Start("init").EndsAsync());
-        Assert.Contains("the cluster was restored without this machine", _main[0].Member!.Log);
+        Assert.True(_main[0].Member!.Log.Contains("the cluster was restored without this machine", StringComparison.Ordinal), _main[0].Member!.Log);
         _token = Installed.TokenIn(await _far.ControlAsync("token", "create"));
         await Task.WhenAll(_main.Select(JoinAgainAsync));
         await Eventually.TrueAsync(
