@@ -68,7 +68,8 @@ internal static class CaCommands
     private static IEnumerable<string> MembersOf(ClusterRecord record, RecordedCa ca) =>
         record.Machines.Where(machine => machine.Ca == ca.Pin).Select(static machine => machine.Name).Order(StringComparer.Ordinal);
 
-    private static HashSet<string> ExpiredOf(RecordedCa ca) => [.. ca.ShortLived.Where(static issued => issued.Expires < DateTimeOffset.UtcNow.ToUnixTimeSeconds()).Select(static issued => issued.User)];
+    private static HashSet<string> ExpiredOf(RecordedCa ca) =>
+        [.. ca.ShortLived.Where(static issued => issued.Expires < DateTimeOffset.UtcNow.ToUnixTimeSeconds()).Select(static issued => issued.User)];
 
     private static IEnumerable<string> UsersOf(RecordedCa ca)
     {

@@ -148,6 +148,12 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
         await site.EventuallyAsync("n2", "test $(systemctl is-active tenet) = inactive");
         await site.TypeAsync("n2", $"TOKEN={WithToken("TOKEN", await site.TypeAsync("n1", "tenetctl token create"))}\n{Block("An old machine comes back", 0)}");
         Assert.EndsWith("hello", await site.TypeAsync("n2", $"{AsApp} --endpoints 10.0.1.4:2379 get /app/greeting"));
+
+        await site.EventuallyAsync("n1", "tenetctl ca status | grep 'n1, n2'");
+        Assert.Contains("n2 is stopped", await site.TypeAsync("n1", Block("Two clusters serve", 0)));
+        await site.EventuallyAsync("n2", "test $(journalctl -u tenet | grep -c 'tenet give-up') -gt 1");
+        await site.TypeAsync("n1", Block("The wrong cluster has stopped", 0));
+        await site.EventuallyAsync("n2", "tenetctl put /overruled 1");
     }
 
     /// <summary>The commands of docs/operations/sites.md that need systemd.</summary>
