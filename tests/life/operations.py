@@ -504,7 +504,8 @@ class Operator:
 
     @operation(7, lambda cluster: cluster.standby)
     def take_over(self):
-        cluster, standby, old, how = self.cluster, self.cluster.standby, self.cluster.voters, self.dice.choice(["off", "cut off", "cut off", "scattered"])
+        cluster, standby, old = self.cluster, self.cluster.standby, self.cluster.voters
+        how = self.dice.choice(["off", "cut off", "cut off", "scattered" if len(old) > 1 else "off"])
         did(f"take-over, main site {how}", f"{standby} from {old}")
         self.await_standby()
         lost_at = time.time()

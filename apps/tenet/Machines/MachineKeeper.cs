@@ -59,6 +59,10 @@ internal sealed class MachineKeeper : IAsyncDisposable
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_machine.WasRemoved)
             await _duties.TryAsync("store the verdict", () => Task.Run(() => _verdicts.End(Verdict.Removed)));
+
+        // A restore on this machine has only the copy, which must not lack the revocation of a moment ago.
+        if (_machine.Files.Compared.IsCompleted && _machine.Record is { } last)
+            await _duties.TryAsync(Certificates, () => Task.Run(() => _machine.Keep(last)));
         _stopping.Dispose();
     }
 

@@ -36,7 +36,7 @@ internal sealed class Founding(Installation installation, RestoreFlags source, A
         ["upkeep"] = "auto",
         ["client-cert-gateway-identity"] = "true",
 
-        // A standby keeps its place as a learner, and each new voter needs one. All members must have the same limit from their first entry on.
+        // A standby keeps its place as a learner, and the second voter needs another. All members must have the same limit from their first entry on.
         ["max-learners"] = "8",
     };
 

@@ -11,6 +11,9 @@ internal static class Predecessor
 {
     private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>A machine that accepts the connection may only be busy.</summary>
+    private static readonly TimeSpan BusyTimeout = TimeSpan.FromSeconds(15);
+
     /// <summary>Takes back the succession of a restore that was interrupted. Its cluster has never served.</summary>
     public static ClusterRecord? Without(ClusterRecord? record, ulong[] attempts)
     {
@@ -38,7 +41,8 @@ internal static class Predecessor
     {
         try
         {
-            if (!await JoinConnection.CallAsync(Outgoing.Direct, address, null, AskingTimeout, server => Task.FromResult(server.HasData && server.IsOf(record, DateTimeOffset.UtcNow)), cancellation))
+            Task<bool> RunsAsync(JoinConnection server) => Task.FromResult(server.HasData && server.IsOf(record, DateTimeOffset.UtcNow));
+            if (!await JoinConnection.CallAsync(Outgoing.Direct, address, null, AskingTimeout, RunsAsync, cancellation, BusyTimeout))
                 return;
         }
         catch (IOException)

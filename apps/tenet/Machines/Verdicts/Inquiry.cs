@@ -15,6 +15,8 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
 
     private RecordedMachine Recorded => own.MachineWith(_identity.Key, _identity.Name) ?? _identity;
 
+    private bool WouldForce => machine.Options.Member.ForceNewCluster && machine.Running is null;
+
     /// <param name="urls">Where to ask.</param>
     /// <param name="passedOn">What peers have heard. It goes no further, or they would pass it back and forth for ever.</param>
     /// <param name="stored">The last verdict.</param>
@@ -32,7 +34,7 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
         {
             HasLeader = machine.HasLeader,
             HadLeader = machine.LastLeader.IsRecent,
-            WouldForce = machine.Options.Member.ForceNewCluster && machine.Running is null,
+            WouldForce = WouldForce,
             Original = kin.Select(OriginalIn).FirstOrDefault(static url => url is not null),
             Peers = [.. kin.Where(answer => !IsTwin(answer))],
             RivalUrls = [.. answers.Where(answer => IsOfOtherCluster(answer) || IsNamesake(answer)).Select(static answer => answer.Url)],
@@ -100,9 +102,9 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
     {
         JoinRequest request = new() { Machine = _identity, Process = machine.Process, LastSuccession = own.Successions.LastId(), Heard = { heard.Take(PassedOnMax) } };
 
-        // A peer that is frozen must not hold a start up. But an original, a successor or a standby that is busy must be heard.
+        // A peer that is frozen must not hold a start up. But a busy machine whose word may stop this one, or save it, must be heard.
         bool isPeer = url != Recorded.PeerUrl && NameAt(url) is not null;
-        OtherMachines others = new(machine.Files, own, clock) { OnceConnected = isPeer && heard.Length == 0 ? null : BusyTimeout };
+        OtherMachines others = new(machine.Files, own, clock) { OnceConnected = isPeer && heard.Length == 0 && !WouldForce ? null : BusyTimeout };
         Answer? answer = await others.AskAsync(url, request, cancellation);
         return answer is null ? null : answer with { IsConnected = NameAt(url) is { } name && machine.Connected?.Addresses.ConnectedSince(name) is not null };
     }

@@ -11,6 +11,10 @@ namespace Tenet.Server.Features.Pki;
 /// <summary>Reads and changes the record of a cluster that has its own CA.</summary>
 internal sealed class CaRecord(MemberEnvironment environment, RecordChanges records)
 {
+    private static readonly TimeSpan TurnWaitMax = TimeSpan.FromSeconds(3);
+
+    private Task _last = Task.CompletedTask;
+
     /// <exception cref="RefusalException">The cluster has no CA of its own.</exception>
     public ArchiveKeys Keys => environment.Machine?.Keys ?? throw RecordErrors.NoCa.ToException();
 
@@ -33,7 +37,7 @@ internal sealed class CaRecord(MemberEnvironment environment, RecordChanges reco
 
         // The peers are asked once. So another attempt is quicker than the next change of a member that issues without a pause.
         Task? kept = null;
-        return await records.ChangeAsync(record => Apply(change, record), (record, token) => kept ??= RequireKeptAsync(record, token), cancellation);
+        return await InTurnAsync(change, (record, token) => kept ??= RequireKeptAsync(record, token), cancellation);
     }
 
     /// <summary>A change that takes certificates back. Neither a full record nor another member holds it up.</summary>
@@ -41,7 +45,22 @@ internal sealed class CaRecord(MemberEnvironment environment, RecordChanges reco
     public async Task RevokeAsync(Action<ClusterRecord> change, CancellationToken cancellation)
     {
         RequireMachine();
-        await records.ChangeAsync(record => Apply(change, record), requireKept: null, cancellation);
+        await InTurnAsync(change, requireKept: null, cancellation);
+    }
+
+    /// <summary>Changes of one member queue up, or a slow one would lose against quick ones each time. One that is stuck holds no other up for long.</summary>
+    private async Task<ClusterRecord> InTurnAsync(Action<ClusterRecord> change, Func<ClusterRecord, CancellationToken, Task>? requireKept, CancellationToken cancellation)
+    {
+        TaskCompletionSource own = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await Task.WhenAny(Interlocked.Exchange(ref _last, own.Task).WaitAsync(TurnWaitMax, environment.Clock, cancellation));
+            return await records.ChangeAsync(record => Apply(change, record), requireKept, cancellation);
+        }
+        finally
+        {
+            own.SetResult();
+        }
     }
 
     private static void Apply(Action<ClusterRecord> change, ClusterRecord record)

@@ -42,9 +42,11 @@ internal sealed class MembershipKeeper(LocalMember member, IEngineView state, Pe
         if (learners.FirstOrDefault(learner => IsSound(learner, peers) && peers.Of(learner) is { IsStandby: false } peer && peer.AppliedIndex + LagMax >= committed) is { } ready)
             return await PromoteAsync(ready);
         int standbys = view.Members.Count(listed => listed.IsLearner && plan.Members.Any(planned => planned.Is(listed) && planned.IsStandby));
-        if (missing.Length > 0 && learners.Length == 0 && standbys > 0 && standbys >= member.Options.MaxLearners)
+        if (missing.Length > 0 && learners.Length == 0 && standbys > 0)
             return await GrowBesideStandbyAsync(missing, view, peers);
-        if (missing.Length == 0 || view.Learners.Count >= member.Options.MaxLearners)
+
+        // etcd 3.5 cannot replay a log that has two learners at a time, so they join one by one.
+        if (missing.Length == 0 || learners.Length > 0 || view.Learners.Count >= member.Options.MaxLearners)
             return $"{PeerSurvey.Names(view.Members.Where(static listed => listed.IsLearner))} is still a learner. If it is gone for good, remove it";
         return await GrowAsync(missing, peers, isLearner: true);
     }
@@ -69,15 +71,17 @@ internal sealed class MembershipKeeper(LocalMember member, IEngineView state, Pe
 
     /// <summary>
     /// Members apply their limit of learners alike, so a standby cannot be exempt from it. The new member gets its vote at once instead, if the others have
-    /// a quorum of the larger cluster without it.
+    /// a quorum of the larger cluster without it. A second learner is the last resort.
     /// </summary>
     private async Task<string?> GrowBesideStandbyAsync(PlannedMember[] missing, ClusterView view, PeerSurvey peers)
     {
         PlannedMember[] voters = [.. missing.Where(planned => !planned.IsStandby && !peers.Answers.Any(answer => answer.Url == planned.PeerUrl && answer.Standing.IsStandby))];
         int sound = view.Members.Count(listed => !listed.IsLearner && IsSound(listed, peers) && StoresEntries(listed));
-        if (voters.Length == 0 || sound <= (view.Voters.Count + 1) / 2)
-            return $"{missing[0].Name} has to join as a learner, and a standby has that place. Start or remove the voters that are down, or raise max-learners on all members";
-        return await GrowAsync(voters, peers, isLearner: false);
+        if (voters.Length > 0 && sound > (view.Voters.Count + 1) / 2)
+            return await GrowAsync(voters, peers, isLearner: false);
+        if (view.Learners.Count < member.Options.MaxLearners)
+            return await GrowAsync(missing, peers, isLearner: true);
+        return $"{missing[0].Name} has to join as a learner, and a standby has that place. Start or remove the voters that are down, or raise max-learners on all members";
     }
 
     /// <summary>A member is added only when it waits at its URL, so a wrong address or a pod without a node never gets into the membership.</summary>
