@@ -276,7 +276,7 @@ class Operator:
         """The machine does not run. Production goes on writing its own part of the archive."""
         def files():
             share = self.network.file_server
-            return tree(machine.disk), sorted(path for path in share.glob("*/*") if path.name not in self.cluster.ids), set(share.glob("*/*/*/*.aside"))
+            return tree(machine.disk), sorted(path for path in share.glob("*/*") if path.name not in self.cluster.ids and "successor" not in path.name), set(share.glob("*/*/*/*.aside"))
         before = files()
         code, output = machine.run("tenet", *command)
         assert code > 0, f"{machine} does not refuse {command}: {output}"

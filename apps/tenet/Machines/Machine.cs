@@ -41,7 +41,7 @@ internal sealed class Machine : IMachine
         Plan = new MachinePlan(Files, _member, () => Running);
         Options = options with { Member = _member, Machine = this, Plan = Plan };
         LastLeader = new LastLeader(_member, TimeProvider.System);
-        Archive = new ArchiveLook(options.Archive, TimeProvider.System);
+        Notices = new ArchiveNotices(options.Archive, Files, TimeProvider.System);
     }
 
     /// <summary>The options of its member.</summary>
@@ -57,7 +57,7 @@ internal sealed class Machine : IMachine
 
     public LastLeader LastLeader { get; }
 
-    public ArchiveLook Archive { get; }
+    public ArchiveNotices Notices { get; }
 
     public TaskFailures Failures { get; }
 

@@ -72,6 +72,7 @@ internal sealed class MachineKeeper : IAsyncDisposable
         _duties.RepeatAsync(Questions, _verdicts.AskAbsentAsync),
         _duties.OverlapAsync("call the former addresses", _verdicts.AskFormerAsync),
         _duties.RepeatAsync("ask the machines that have called", _verdicts.AskCallersAsync),
+        _duties.RepeatAsync("look for a successor in the archive", _verdicts.LookAsync),
         _duties.RepeatAsync("put this machine's address into the member list", FollowAddressAsync),
         _duties.RepeatAsync("note that this member has a leader", NoteLeaderAsync));
 

@@ -229,6 +229,7 @@ internal sealed class Installation : IDisposable
         string[] peers = [.. _flags.PeerUrls(EtcdUrl.Parse(Machine.PeerUrl).Port).Union(members.Select(static url => $"https://{url.Host}:{url.Port}")).Except([Machine.PeerUrl])];
         if (IsInUse)
             return;
+        await RequireNotRefusedAsync(cancellation);
         StageConfiguration();
         if (_draft.Changes.Count > 0 || HasOtherPaths || HasNewVariables)
         {
@@ -318,6 +319,18 @@ internal sealed class Installation : IDisposable
             throw new Refusal.StillRuns().ToException();
         if (Place.HasServed)
             throw new Refusal.HasData(Member.MemberDirectory).ToException();
+    }
+
+    /// <summary>A clone, or a forced cluster beside one that serves, would be refused at its start, after its settings have changed.</summary>
+    private async Task RequireNotRefusedAsync(CancellationToken cancellation)
+    {
+        if (_draft.Changes.Count == 0 || !_flags.Starts || _former!.Runs || Machine.Files.Record is not { } record)
+            return;
+        Evidence evidence = null!;
+        IEnumerable<string> urls = record.Machines.Select(static machine => machine.PeerUrl);
+        await AsMemberAsync(async () => evidence = await new Inquiry(Machine, record, TimeProvider.System, cancellation).GatherAsync(urls, [], Verdict.Member));
+        if (VerdictRule.Of(evidence) is { Standing: Standing.Refused } verdict)
+            throw new IOException($"nothing was changed, because {verdict.Reason}");
     }
 
     private async Task CompleteSwitchAsync(MemberOptions member)

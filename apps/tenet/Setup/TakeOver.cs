@@ -5,6 +5,7 @@ using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
+using Tenet.Foundation.Text;
 using Tenet.Hosting;
 using Tenet.Offline.Commands;
 using Tenet.Offline.Standbys;
@@ -110,8 +111,17 @@ internal sealed class TakeOver
         if (!hasQuorum && survey.Answers.Count > 0)
             Say($"These members answer without a quorum, and may have later writes: {urls}.");
         ArchiveComparison archive = new(_options.Member, _environment, note) { AwaitStore = ChangesUser ? AwaitShare : null };
-        return new Findings(hasQuorum ? urls : null, await archive.RunAsync());
+        ArchiveLead lead = await archive.RunAsync();
+        if (hasQuorum || AcceptsLoss || EndOf(lead, note) is not { } end || DateTimeOffset.UtcNow - end.Time > 3 * _options.Member.ArchiveInterval)
+            return new Findings(hasQuorum ? urls : null, lead);
+
+        // The main site has written a moment ago. One that is lost writes nothing more.
+        await Task.Delay(_options.Member.ArchiveInterval + TimeSpan.FromSeconds(1), _invocation.Cancellation);
+        lead = await archive.RunAsync();
+        return new Findings(null, lead) { StillWrites = EndOf(lead, note)?.Index > end.Index };
     }
+
+    private static ArchivePoint? EndOf(ArchiveLead lead, StandbyNote note) => lead.Timelines?.Find(HexId.Text(note.ClusterId)) is { Catalog: { IsEmpty: false } catalog } ? catalog.End : null;
 
     /// <summary>
     /// A process cannot change its user while one of its threads hangs in a share. So another process asks first, for the free space, which no client caches.
@@ -130,6 +140,8 @@ internal sealed class TakeOver
     {
         if (found.Quorum is { } urls)
             return $"a quorum of the cluster answers: {urls}. To take over all the same, stop those members";
+        if (found.StillWrites)
+            return "the main site still writes to the archive, so it serves. Stop its members. To take over without its later writes, add --accept-loss";
         if (found.Lead.BetterRestore is not { } point || AcceptsLoss)
             return null;
         string data = string.Join(" and ", new[] { MemberDirectory, _options.Member.WalDirectory }.OfType<string>());
@@ -226,5 +238,8 @@ internal sealed class TakeOver
 
     /// <param name="Quorum">The URLs that answer, if they are a quorum.</param>
     /// <param name="Lead">What the archive adds.</param>
-    private sealed record Findings(string? Quorum, ArchiveLead Lead);
+    private sealed record Findings(string? Quorum, ArchiveLead Lead)
+    {
+        public bool StillWrites { get; init; }
+    }
 }

@@ -10,7 +10,7 @@ internal sealed class TakeOverCommand(FlagSet flags, MemberRunner runMember)
 {
     private readonly SetupFlags _setup = new(flags, isSetUp: true);
     private readonly Flag<bool> _dryRun = flags.Switch("dry-run", false, "say what a take-over would keep and lose, and change nothing. The standby may run");
-    private readonly Flag<bool> _acceptLoss = flags.Switch("accept-loss", false, "take over even if a restore from the archive would lose less");
+    private readonly Flag<bool> _acceptLoss = flags.Switch("accept-loss", false, "take over even if a restore from the archive would lose less, or the main site still writes there");
 
     public static Command Create(MemberRunner runMember)
     {

@@ -29,7 +29,7 @@ public sealed class VerdictRuleTests
         var cases =
             from standbyKey in (string[])["", "standby", "removed standby"]
             from standbyAnswers in both
-            from hasContinued in both.Where(continued => !continued || standbyKey == "")
+            from hasContinued in both
             from leader in Enum.GetValues<Leader>()
             from peersLeader in Enum.GetValues<Leader>()
             from own in Enum.GetValues<Beside>()
@@ -48,7 +48,7 @@ public sealed class VerdictRuleTests
             bool isOfStandby = one.standbyKey == "standby";
             bool hasTakenOver = isOfStandby && !one.standbyAnswers;
             bool isLost = !isOfStandby && one is { leader: Leader.LongGone, peersLeader: Leader.LongGone, own: Beside.Undecided, peers: Beside.Undecided };
-            bool stops = (hasTakenOver || one.hasContinued || isLost) && one is { own: not Beside.Kept, peers: not Beside.Kept };
+            bool stops = (hasTakenOver || (one.hasContinued && !isOfStandby) || isLost) && one is { own: not Beside.Kept, peers: not Beside.Kept };
             Assert.True(VerdictRule.Of(evidence).Standing == (stops ? Standing.Superseded : Standing.Member), $"{one}");
             Assert.Equal(Verdict.Member, VerdictRule.Of(evidence with { Successors = [] }));
         }

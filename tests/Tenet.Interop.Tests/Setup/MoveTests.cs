@@ -156,6 +156,25 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task A_cluster_whose_archive_was_continued_stops_although_nobody_calls_it()
+    {
+        await using Installed lost = new("n1");
+        await using Installed restored = new("m1");
+        await lost.ServeAsync("init", "--backup-url", lost.Archive(), "--backup-interval", "1s");
+        await ShowsAsync(lost, "the archive is well", "backup", "status");
+        await lost.Member!.StopAsync();
+        await restored.ServeAsync("init", "--restore=latest", "--assume-stopped", "--backup-url", lost.Archive(), "--backup-key-file", lost["pki/backup.keys"]);
+        await Eventually.TrueAsync("it has left its notice", () => Directory.GetFiles(lost["archive"], "successor.*").Any(static name => !name.EndsWith(".writing", StringComparison.Ordinal)));
+        await restored.Member!.StopAsync();
+
+        Assert.Equal(1, await lost.Start("init").EndsAsync());
+        Assert.DoesNotContain("ready to serve client requests", lost.Member.Log);
+        await lost.ServeAsync("overrule");
+        await lost.Member.StopAsync();
+        await lost.ServeAsync("init");
+    }
+
+    [Fact]
     public async Task A_second_process_on_the_same_files_writes_nothing()
     {
         await using Installed machine = new("n1");
@@ -190,6 +209,9 @@ public sealed class MoveTests
         File.WriteAllText(third["tenet.yaml"], settings + "force-new-cluster: true\n");
         Assert.Equal(1, await third.Start("init").EndsAsync());
         Assert.Contains("a cluster that still serves", third.Member.Log);
+        Assert.Equal(1, await third.Start("init", "--backup-url", third.Archive()).EndsAsync());
+        Assert.Equal(settings + "force-new-cluster: true\n", File.ReadAllText(third["tenet.yaml"]));
+        Assert.Empty(Directory.GetFileSystemEntries(third["archive"]));
 
         File.WriteAllText(third["tenet.yaml"], settings);
         await third.ServeAsync("init");

@@ -57,7 +57,7 @@ internal sealed record Answer(string Url, string Key, ulong Process, JoinRespons
 /// <param name="Known">What this machine has decided about it before.</param>
 internal sealed record Successor(RecordedSuccession Succession, Beside Known)
 {
-    /// <summary>True if this machine has seen its timeline in its own archive.</summary>
+    /// <summary>True if this machine has found its notice in its own archive.</summary>
     public bool HasContinuedArchive { get; init; }
 
     /// <summary>Its peer URL if it is no restore, but this cluster's only machine after a move.</summary>

@@ -18,7 +18,7 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
     private bool WouldForce => machine.Options.Member.ForceNewCluster && machine.Running is null;
 
     /// <param name="urls">Where to ask.</param>
-    /// <param name="passedOn">What peers have heard. It goes no further, or they would pass it back and forth for ever.</param>
+    /// <param name="passedOn">What peers or the archive have told. It goes no further, or they would pass it back and forth for ever.</param>
     /// <param name="stored">The last verdict.</param>
     public async Task<Evidence> GatherAsync(IEnumerable<string> urls, IEnumerable<RecordedSuccession> passedOn, Verdict stored)
     {
@@ -38,7 +38,7 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
             Original = kin.Select(OriginalIn).FirstOrDefault(static url => url is not null),
             Peers = [.. kin.Where(answer => !IsTwin(answer))],
             RivalUrls = [.. answers.Where(answer => IsOfOtherCluster(answer) || IsNamesake(answer)).Select(static answer => answer.Url)],
-            Successors = [.. await Task.WhenAll(later.Select(SuccessorOfAsync)), .. kin.Where(IsMoved).Where(_ => own.Machines.Count == 1).Select(MovedAsSuccessor)],
+            Successors = [.. later.Select(SuccessorOf), .. kin.Where(IsMoved).Where(_ => own.Machines.Count == 1).Select(MovedAsSuccessor)],
         };
     }
 
@@ -63,11 +63,11 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
             : null;
     }
 
-    private async Task<Successor> SuccessorOfAsync(RecordedSuccession succession)
+    private Successor SuccessorOf(RecordedSuccession succession)
     {
         // The standby does not ask itself.
         Beside known = succession.StandbyKey == _identity.Key ? Beside.Kept : machine.Beside.GetValueOrDefault(succession.ClusterId);
-        return new Successor(succession, known) { HasContinuedArchive = succession.ContinuesArchive && await machine.Archive.HasTimelineAsync(succession.ClusterId) };
+        return new Successor(succession, known) { HasContinuedArchive = machine.Notices.Successors.Any(noted => noted.ClusterId == succession.ClusterId) };
     }
 
     /// <summary>The copy of a cluster's only machine has a quorum too. So the two are clusters, and the one that has moved is the later one.</summary>

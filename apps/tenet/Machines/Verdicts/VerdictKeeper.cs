@@ -34,12 +34,15 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     /// <summary>The addresses of <c>--peer</c>.</summary>
     private string[] Given => machine.Files.Text(MachineLayout.Peers)?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
 
+    private IEnumerable<RecordedSuccession> Noticed => machine.Notices.Successors.Where(later => machine.Beside.GetValueOrDefault(later.ClusterId) != Beside.Kept);
+
     /// <summary>The stored verdict counts even if the round fails.</summary>
     public async Task AskAtStartAsync()
     {
         try
         {
-            await AskAsync(All, [], StoredVerdict.Read(machine.Files));
+            await LookAsync();
+            await AskAsync(All, [.. Noticed], StoredVerdict.Read(machine.Files));
         }
         finally
         {
@@ -62,6 +65,8 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
             throw new OperationCanceledException();
     }
 
+    public Task LookAsync() => machine.Record is { } own ? machine.Notices.LookAsync(own, machine.HasLeader) : Task.CompletedTask;
+
     public Task AskAllAsync() => AskAsync(All, [], Verdict.Member);
 
     /// <summary>A machine that does not answer at its own address goes on calling, so that its peers can say where it is.</summary>
@@ -73,7 +78,7 @@ internal sealed class VerdictKeeper(Machine machine, TimeProvider clock, Cancell
     public Task AskCallersAsync()
     {
         Verdict ordered = StoredVerdict.Read(machine.Files) is { Succession.IsGivingUp: true } stored ? stored : Verdict.Member;
-        return AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Heard.All.Values], ordered);
+        return AskAsync(_ => machine.News.Addresses.All.Keys, [.. machine.News.Heard.All.Values, .. Noticed], ordered);
     }
 
     /// <summary>The member ends also if the verdict cannot be stored.</summary>

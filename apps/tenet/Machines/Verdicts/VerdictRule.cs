@@ -25,12 +25,14 @@ internal static class VerdictRule
         Beside byPeers = evidence.Peers.Select(peer => peer.Response.Beside.GetValueOrDefault(later.Succession.ClusterId)).DefaultIfEmpty().Max();
         if (later.Known == Beside.Kept || byPeers == Beside.Kept)
             return Beside.Kept;
-        if (later.Succession.IsGivingUp || later.HasContinuedArchive)
+        if (later.Succession.IsGivingUp)
             return null;
 
         // A standby that is still in this cluster has not taken over. A copy of its disk has.
         if (StandbyOf(later, evidence) is { } standby)
             return evidence.Peers.Any(peer => standby.HasKey(peer.Key)) ? Beside.Kept : null;
+        if (later.HasContinuedArchive)
+            return null;
         if (byPeers == Beside.Heard || evidence.Peers.Any(static peer => peer.Serves))
             return Beside.Heard;
 
