@@ -20,7 +20,7 @@ public sealed class StartUpTests
             (["-snapshot-count", "abc"], "invalid value \"abc\" for flag -snapshot-count: parse error"),
             (["--snapshot-count"], "flag needs an argument: -snapshot-count"),
             (["--pre-vote=maybe"], "invalid boolean value \"maybe\" for -pre-vote: parse error"),
-            (["--=x"], "bad flag syntax: --=x"),
+            (["--=x"], "bad flag syntax: --=***"),
             (["--quota-backend-bytes=99999999999999999999"], "value out of range"),
             (["--initial-cluster-state=foo"], "invalid value \"foo\" for flag -initial-cluster-state: invalid value"),
             (["--backend-batch-interval=5"], "invalid value \"5\" for flag -backend-batch-interval: parse error"),
@@ -40,7 +40,7 @@ public sealed class StartUpTests
             (["--initial-cluster", "other=http://127.0.0.1:23800"], "couldn't find local name \\\"default\\\" in the initial cluster configuration"),
             (["--initial-cluster", "default=http://127.0.0.1:23801"], "--initial-cluster has default=http://127.0.0.1:23801 but missing from --initial-advertise-peer-urls=http://127.0.0.1:23800"),
             (["--initial-cluster", "default=foo"], "error setting up initial cluster: URL scheme must be http, https, unix, or unixs: foo"),
-            (["stray"], "stray"),
+            (["stray"], "is not a valid flag"),
         ];
         using Scratch scratch = new();
         StringBuilder differences = new();
