@@ -33,13 +33,13 @@ internal sealed class ArchiveNotices(IArchiveStore? store, PkiDirectory files, T
         bool isDue = _last is not { } last || (last.Task.IsCompleted && (hasLeader != last.HasLeader || clock.GetElapsedTime(last.At) > Interval));
         if (store is null || !isDue)
             return;
-        _last = (Task.Run(() => Look(new ArchiveObjects(store), own.Successions, hasLeader)), clock.GetTimestamp(), hasLeader);
+        _last = (Task.Run(() => Look(new ArchiveObjects(store), [.. own.Successions], hasLeader)), clock.GetTimestamp(), hasLeader);
         await _last.Value.Task.WaitAsync(WaitMax, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static string PrefixFor(ulong replaced) => $"successor.{HexId.Text(replaced)}.";
 
-    private void Look(ArchiveObjects archive, IReadOnlyList<RecordedSuccession> own, bool hasLeader)
+    private void Look(ArchiveObjects archive, RecordedSuccession[] own, bool hasLeader)
     {
         IEnumerable<string> names = archive.Store.List(PrefixFor(own.LastId()), CancellationToken.None).Take(CountMax);
         _successors = [.. names.Select(name => Read(archive, name)).OfType<RecordedSuccession>()];
@@ -47,7 +47,7 @@ internal sealed class ArchiveNotices(IArchiveStore? store, PkiDirectory files, T
         // Only a cluster that serves has replaced another.
         if (_hasPosted || !hasLeader || own is not [.., { ContinuesArchive: true } or { StandbyKey.Length: > 0 }])
             return;
-        string name = PrefixFor(own.Count > 1 ? own[^2].ClusterId : 0) + HexId.Text(own.LastId());
+        string name = PrefixFor(own.Length > 1 ? own[^2].ClusterId : 0) + HexId.Text(own.LastId());
         if (archive.Store.List(name, CancellationToken.None).Count == 0)
             archive.WriteClear(name, files.Keys.Seal($"1 {name} {Convert.ToHexStringLower(own[^1].ToByteArray())}").ToByteArray(), CancellationToken.None);
         _hasPosted = true;
