@@ -68,6 +68,26 @@ public sealed class LaggingStandbyTests : IAsyncLifetime
         await HasTheLastWritesAsync(_far);
     }
 
+    [Fact]
+    public async Task A_take_over_is_refused_while_the_main_site_writes_to_the_archive_unless_the_loss_is_accepted()
+    {
+        await SetUpAsync();
+        await Task.WhenAll(_far.Member!.KillAsync(), _main.Member!.StopAsync());
+
+        // At another port, the standby does not find it.
+        _main.Port = Ports.NextThree();
+        await _main.ServeAsync("init");
+        await _main.ControlAsync("put", "k", "late");
+        await _main.ControlAsync("backup", "now");
+        Task<ToolResult> refused = _far.RunAsync("tenet", "take-over", "--no-start");
+        while (!refused.IsCompleted)
+            await _main.ControlAsync("put", "k", "late");
+        Assert.Contains("still writes to the archive", (await refused).Errors);
+
+        await _far.ServeAsync("take-over", "--accept-loss");
+        Assert.Equal(1, await _main.Member.EndsAsync());
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
