@@ -166,10 +166,10 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
         await site.EventuallyAsync("far", "test -e /var/lib/tenet/member/standby");
         await OnAllAsync(site, machines, "systemctl stop tenet");
 
-        // The building fails, after the service was stopped for it.
+        // The building fails, after the service was stopped for it. The standby runs again, but is not ready without its cluster.
         await site.TypeAsync("far", "touch /var/lib/tenet/member.staging");
         Assert.NotEqual(0, (await site.TryAsync("far", Block("Take over"))).ExitCode);
-        await site.EventuallyAsync("far", "systemctl is-active tenet");
+        await site.EventuallyAsync("far", "test $(systemctl show --value --property=MainPID tenet) != 0");
         await site.TypeAsync("far", $"rm -f /var/lib/tenet/member.staging\n{Block("Preview")}{Block("Take over")}");
         await site.TypeAsync(machines[0], $"TOKEN={await site.TypeAsync("far", NewToken)}\n{Block("The way back")}");
         Assert.EndsWith("hello", await site.TypeAsync(machines[0], $"{AsApp} get /app/greeting"));
