@@ -20,7 +20,8 @@ public sealed class StartUpTests
             (["-snapshot-count", "abc"], "invalid value \"abc\" for flag -snapshot-count: parse error"),
             (["--snapshot-count"], "flag needs an argument: -snapshot-count"),
             (["--pre-vote=maybe"], "invalid boolean value \"maybe\" for -pre-vote: parse error"),
-            (["--=x"], "bad flag syntax: --=***"),
+            // Tenet hides the value, which may be a secret.
+            (["--=x"], "bad flag syntax: --="),
             (["--quota-backend-bytes=99999999999999999999"], "value out of range"),
             (["--initial-cluster-state=foo"], "invalid value \"foo\" for flag -initial-cluster-state: invalid value"),
             (["--backend-batch-interval=5"], "invalid value \"5\" for flag -backend-batch-interval: parse error"),
