@@ -147,7 +147,7 @@ public sealed class TakeOverArchiveTests : IDisposable
         return keys;
     }
 
-    /// <summary>Ignores cancellation, as a lost share does.</summary>
+    /// <summary>Ignores cancellation, as a lost share does. The comparison only reads, so a write or a deletion fails the test.</summary>
     private sealed class HangingStore(IArchiveStore store, bool hangsInListing) : IArchiveStore
     {
         public TaskCompletionSource Released { get; } = new();

@@ -4,7 +4,7 @@ using Tenet.Foundation.Text;
 
 namespace Tenet.App.Setup;
 
-/// <summary>Gives an archive to a cluster, unless another has it. The former machines take a new timeline there as the order to stop.</summary>
+/// <summary>Gives an archive to a cluster, unless another has it.</summary>
 /// <param name="archive">The archive.</param>
 /// <param name="seen">What it had before the command decided anything.</param>
 /// <param name="log">Tells the operator why the command waits.</param>

@@ -16,8 +16,7 @@ internal sealed class Interruption : IDisposable
 
     public CancellationToken Token => _source.Token;
 
-    /// <summary>The source stays, because a handler may still run.</summary>
-#pragma warning disable CA2213
+#pragma warning disable CA2213 // The source is not disposed, because a signal handler may still cancel it.
     public void Dispose() => Array.ForEach(_signals, static signal => signal.Dispose());
 #pragma warning restore CA2213
 

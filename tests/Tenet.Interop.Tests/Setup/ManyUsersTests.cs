@@ -13,7 +13,7 @@ using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Setup;
 
-/// <summary>Users take no room from machines, and a restore ends no user's files.</summary>
+/// <summary>Users keep no machine from joining, and a restore ends no user's files.</summary>
 [Trait("Run", "Long")]
 public sealed class ManyUsersTests(ITestOutputHelper output) : IAsyncLifetime
 {

@@ -8,7 +8,7 @@ using Tenet.Server.Records;
 
 namespace Tenet.Server.Tests.Pki;
 
-/// <summary>What ends a user's files and what does not, and how much room users have.</summary>
+/// <summary>What ends a user's files and what does not, and how many users the record takes.</summary>
 public sealed class RecordedUsersTests
 {
     private const long Hour = 3600;
@@ -122,22 +122,22 @@ public sealed class RecordedUsersTests
     }
 
     [Fact]
-    public void Users_stop_at_a_limit_of_their_own_and_beside_an_older_member_leave_it_room()
+    public void Users_stop_at_a_limit_of_their_own_and_at_a_lower_one_beside_an_older_member()
     {
         int others = RecordSize.OfOthers(_record);
         AddUsers(30_000, Hour);
         Assert.InRange(RecordSize.OfOthers(_record), others, others + 16);
-        Assert.Null(new UsersRoom(_record).Take("new"));
+        Assert.Null(new UserLimit(_record).Take("new"));
         _record.Holders.Add(new RecordedHolder { User = new string('x', RecordSize.UsersMax / 2) });
-        Assert.Equal(PkiErrors.TooManyUsers, new UsersRoom(_record).Take("new"));
-        Assert.Null(new UsersRoom(_record).Take("ci-1"));
+        Assert.Equal(PkiErrors.TooManyUsers, new UserLimit(_record).Take("new"));
+        Assert.Null(new UserLimit(_record).Take("ci-1"));
 
         UserCertificates.Unlist(_record, static _ => true);
         _record.Machines.Add(new RecordedMachine { Name = "n2" });
         AddUsers(2600, Hour);
         Assert.InRange(_record.CalculateSize(), 1, RecordSize.OthersMax - 4096);
-        Assert.Contains("n2 runs an older version", new UsersRoom(_record).Take("new")?.Message);
-        Assert.Null(new UsersRoom(_record).Take("ci-1"));
+        Assert.Contains("n2 runs an older version", new UserLimit(_record).Take("new")?.Message);
+        Assert.Null(new UserLimit(_record).Take("ci-1"));
     }
 
     private bool IsRevoked(Certificate certificate) => new RevokedCertificates(_record).Contains(certificate);

@@ -19,7 +19,7 @@ internal static class VerdictRule
         return evidence.WouldForce && evidence.Peers.FirstOrDefault(static peer => peer.Serves) is { } serving ? Verdict.ForcedBeside(serving.Url) : Verdict.Member;
     }
 
-    /// <returns>Null if this cluster stops. <see cref="Beside.Undecided"/> if it goes on for now.</returns>
+    /// <returns>Null if this cluster stops. <see cref="Beside.Undecided"/> if it goes on, and a later round decides.</returns>
     public static Beside? GoesOnBeside(Successor later, Evidence evidence)
     {
         Beside byPeers = evidence.Peers.Select(peer => peer.Response.Beside.GetValueOrDefault(later.Succession.ClusterId)).DefaultIfEmpty().Max();

@@ -2,7 +2,7 @@ using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Server.Records;
 
-/// <summary>The record's two limits. Users have their own, so they cannot take the room of machines, tokens and quotas.</summary>
+/// <summary>The record's two limits. Users have their own, so they do not count against that of machines, tokens and quotas.</summary>
 internal static class RecordSize
 {
     /// <summary>Older versions have this limit for the whole record.</summary>

@@ -75,12 +75,12 @@ internal sealed class CertificateIssuer(LocalMember member, MemberData data, CaR
     {
         expired.Forget(record);
         Authority authority = record.Ca.Open(records.Keys);
-        UsersRoom room = new(record);
+        UserLimit limit = new(record);
         foreach (Order order in batch)
         {
             try
             {
-                order.Refusal = RefusalOf(order, room);
+                order.Refusal = RefusalOf(order, limit);
                 if (order.Refusal is null)
                     order.Response = new() { Certificate = UserCertificates.Issue(record, authority, order.Request, member.Clock.GetUtcNow()), Ca = record.Ca.Certificate };
             }
@@ -91,11 +91,11 @@ internal sealed class CertificateIssuer(LocalMember member, MemberData data, CaR
         }
     }
 
-    private EtcdError? RefusalOf(Order order, UsersRoom room)
+    private EtcdError? RefusalOf(Order order, UserLimit limit)
     {
         if (order.Cancellation.IsCancellationRequested)
             return EtcdErrors.RequestCanceled;
-        return data.Auth.Current.FindUser(order.Request.User) is null ? EtcdErrors.UserNameNotFound : room.Take(order.Request.User);
+        return data.Auth.Current.FindUser(order.Request.User) is null ? EtcdErrors.UserNameNotFound : limit.Take(order.Request.User);
     }
 
     /// <summary>One request, with the outcome of the last attempt. That counts only when the change is applied.</summary>

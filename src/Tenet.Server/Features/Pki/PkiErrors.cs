@@ -32,7 +32,7 @@ internal static class PkiErrors
 
     /// <summary>An older version has 256 KiB for the whole record. With more users, it could not make a token or admit a machine.</summary>
     public static EtcdError TooManyUsersForOlder(string member) =>
-        new(StatusCode.FailedPrecondition, $"the member {member} runs an older version, which has no room for more users with certificates: upgrade or remove it, or delete users");
+        new(StatusCode.FailedPrecondition, $"the member {member} runs an older version, which cannot store more users with certificates: upgrade or remove it, or delete users");
 
     /// <summary>Another member has the name or the address of the machine that joins.</summary>
     public static EtcdError MachineTaken(string member, string url, string id) =>

@@ -5,7 +5,7 @@ using Tenet.Server.Records;
 namespace Tenet.Server.Features.Pki;
 
 /// <summary>Decides which issues of one change fit into the record. New users stop first, so that the present ones can still be renewed.</summary>
-internal sealed class UsersRoom(ClusterRecord record)
+internal sealed class UserLimit(ClusterRecord record)
 {
     /// <summary>More than one issue adds, with a name of 64 characters of three bytes.</summary>
     private const int IssueBytesMax = 768;
