@@ -31,13 +31,17 @@ internal sealed class Cluster
     public string? Prepare()
     {
         _directory = DataDirectory ?? Directory.CreateTempSubdirectory("tenet-").FullName;
+#pragma warning disable RS0030 // This package has no reference to the file layer.
         Directory.CreateDirectory(_directory);
+#pragma warning restore RS0030
         string file = Path.Combine(_directory, "peer-ports");
         _peerPorts = File.Exists(file) ? [.. File.ReadAllLines(file).Select(static port => int.Parse(port, CultureInfo.InvariantCulture))] : [];
         if (_peerPorts.Length == 0)
         {
             _peerPorts = FreePorts(Members.Count);
+#pragma warning disable RS0030 // This package has no reference to the file layer. An empty file counts as none.
             File.WriteAllLines(file, _peerPorts.Select(static port => port.ToString(CultureInfo.InvariantCulture)));
+#pragma warning restore RS0030
         }
         else if (_peerPorts.Length != Members.Count)
         {

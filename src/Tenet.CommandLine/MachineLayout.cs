@@ -41,5 +41,9 @@ internal static class MachineLayout
     /// <summary>The client URLs of the standbys, one on each line.</summary>
     public const string Standbys = "standbys";
 
+    /// <summary>The files above that lie in <see cref="Pki"/>. A reset and a setup delete no others.</summary>
+    public static IReadOnlyList<string> PkiFiles { get; } =
+        [ArchiveKeys, Record, Mark, TokenId, Lock, Superseded, Removed, Beside, Peers, Ca, MemberKey, PeerCertificate, ServerCertificate, RootKey, RootCertificate, Clone, Endpoints, Standbys];
+
     public static string Directory => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given ? given : SystemDirectory;
 }

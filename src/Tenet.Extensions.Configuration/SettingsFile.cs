@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Tenet.Foundation.Files;
 
 namespace Tenet.Extensions.Configuration;
 
@@ -8,22 +9,16 @@ internal static class SettingsFile
     /// <summary>Replaces the file. A crash or a power cut leaves the old one or the new one.</summary>
     public static void Write(string path, IEnumerable<(string Key, string Value)> values)
     {
-        string next = $"{path}.{Environment.ProcessId}";
-        FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using (FileStream file = new(next, options))
+        using DurableFile file = new(OsFileSystem.ForOutput, path, draft: $"{path}.{Environment.ProcessId}.tmp");
         using (Utf8JsonWriter writer = new(file))
         {
             writer.WriteStartObject();
             foreach ((string key, string value) in values)
                 writer.WriteString(key, value);
             writer.WriteEndObject();
-            writer.Flush();
-            file.Flush(flushToDisk: true);
         }
 
-        File.Move(next, path, overwrite: true);
+        file.Finish();
     }
 
     /// <exception cref="IOException">There is no such file, or it cannot be read.</exception>

@@ -19,7 +19,7 @@ internal static class ListenerTls
             given = SelfSigned(options, given, "peer", options.ListenPeerUrls, log);
         // Members found by SRV records have certificates for the domain, unless a file lists the trusted CAs (as in etcd).
         MemberOptions member = options.Member;
-        if (member.DiscoverySrv.Length > 0 && given.TrustedCaFile.Length == 0 && !Directory.Exists(member.EffectiveWalDirectory))
+        if (member.DiscoverySrv.Length > 0 && given.TrustedCaFile.Length == 0 && !MemberFiles.HasLog(OsFileSystem.Instance, member))
             given = given with { ServerName = member.DiscoverySrv };
         Announce("starting with peer TLS", given, log);
         return given;

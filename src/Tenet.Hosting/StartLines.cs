@@ -16,7 +16,7 @@ internal static class StartLines
     public static void Announce(TenetOptions options, IFileSystem files, IPAddress? localAddress, ILog log)
     {
         MemberOptions member = options.Member;
-        bool initialized = files.DirectoryExists(member.EffectiveWalDirectory);
+        bool initialized = MemberFiles.HasLog(files, member);
         // etcd logs a retention by revisions as nanoseconds.
         TimeSpan retention = member.AutoCompaction == AutoCompactionMode.Revision ? TimeSpan.FromTicks(member.AutoCompactionRevisions / 100) : member.AutoCompactionPeriod;
         log.Info(

@@ -6,7 +6,7 @@ namespace Tenet.Wal;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FilePurger
 {
-    /// <summary>Deletes all but the newest files with the given suffix, oldest first. Names are in the order of age.</summary>
+    /// <summary>Deletes all but the newest files with the given suffix, oldest first. Names are in the order of age. Only numbered ones count.</summary>
     /// <param name="files">The file system.</param>
     /// <param name="directory">The directory.</param>
     /// <param name="suffix">The suffix: <c>wal</c>, <c>snap</c>, <c>snap.db</c>.</param>
@@ -23,13 +23,7 @@ public static class FilePurger
         if (keep == 0)
             return new PurgeResult(removed, null);
 
-        List<string> names = new();
-        foreach (string name in files.List(directory))
-        {
-            if (name.EndsWith(suffix, StringComparison.Ordinal))
-                names.Add(name);
-        }
-
+        List<string> names = [.. files.List(directory).Where(name => IsNumbered(name, suffix))];
         for (int i = 0; i < names.Count - keep; i++)
         {
             string path = $"{directory}/{names[i]}";
@@ -63,5 +57,12 @@ public static class FilePurger
         }
 
         return new PurgeResult(removed, null);
+    }
+
+    /// <summary>Other programs have such suffixes too: SQLite's <c>app.db-wal</c>, for example.</summary>
+    private static bool IsNumbered(string name, string suffix)
+    {
+        string ending = "." + suffix.TrimStart('.');
+        return name.Length > ending.Length && name.EndsWith(ending, StringComparison.Ordinal) && name[..^ending.Length].All(static each => char.IsAsciiHexDigit(each) || each == '-');
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
@@ -15,25 +14,14 @@ public sealed partial class WriteAheadLog
     /// True if the directory contains a log: at least one segment. This alone distinguishes a restart from a new member
     /// (docs/spec/storage.md, 1.1).
     /// </summary>
-    public static bool Exists(IFileSystem files, string directory)
-    {
-        if (!files.DirectoryExists(directory))
-            return false;
-        foreach (string name in files.List(directory))
-        {
-            if (name.EndsWith(SegmentName.Extension, StringComparison.Ordinal))
-                return true;
-        }
-
-        return false;
-    }
+    public static bool Exists(IFileSystem files, string directory) => new LogDirectory(files, directory).HasLog;
 
     /// <summary>
-    /// Creates a log that contains only the metadata. It is created under another name and then renamed, so that a power failure leaves a
+    /// Creates a log that contains only the metadata. Its segment is written under another name and then renamed, so that a power failure leaves a
     /// complete log or none.
     /// </summary>
     /// <param name="files">The file system.</param>
-    /// <param name="directory">The directory of the log. Other files in it are deleted.</param>
+    /// <param name="directory">The directory of the log. It may exist, also as a mount point. Other files in it stay.</param>
     /// <param name="metadata">The metadata, which each segment repeats: member and cluster ID.</param>
     /// <param name="options">The options.</param>
     /// <exception cref="IOException">A log exists already, or the disk failed.</exception>
@@ -43,33 +31,27 @@ public sealed partial class WriteAheadLog
         if (Exists(files, directory))
             throw new IOException($"file already exists: {directory} holds a write-ahead log");
 
-        string building = directory + ".tmp";
-        files.DeleteDirectory(building);
-        files.CreateDirectory(building);
-        SegmentName name = new(0, 0);
-        IFile file = SegmentDirectory.OpenLocked(files, $"{building}/{name}", FileOpenMode.CreateNew);
+        DurableDirectory.Create(files, directory);
+        WriteAheadLog log = new(files, directory, options, metadata, [], checksum: 0);
+        IFile file = log._next.TakeFirst();
+        Segment first = new(file, directory, new SegmentName(0, 0));
         try
         {
-            file.Preallocate(options.SegmentBytes);
-            WriteAheadLog log = new(files, directory, options, metadata, [new Segment(file, directory, name)], checksum: 0);
+            log._segments.Add(first);
             log.AppendHeader();
             log._encoder.Append(WalSnapshot.Beginning);
             log.Flush();
             file.SyncData();
             log._hasUnsyncedBytes = false;
-            files.SyncDirectory(building);
-            files.DeleteDirectory(directory);
-            // Windows does not rename a directory that has an open file.
-            bool reopens = OperatingSystem.IsWindows();
-            if (reopens)
-                log.Dispose();
-            files.Rename(building, directory);
-            SyncParent(files, directory, options);
-            return reopens ? Open(files, directory, WalSnapshot.Beginning, options).Log : log;
+            DurableName.Rename(files, file.Path, first.Path);
+            return log;
         }
         catch
         {
+            // The next start must not regard this as the log of a member that was running.
             file.Dispose();
+            files.DeleteFile(first.Path);
+            files.DeleteFile(file.Path);
             throw;
         }
     }
@@ -252,22 +234,14 @@ public sealed partial class WriteAheadLog
             return;
         }
 
-        using (IFile broken = files.Open(torn.Path + ".broken", FileOpenMode.Truncate, FileAccess.ReadWrite))
+        using (DurableFile broken = new(files, torn.Path + LogDirectory.BrokenSuffix, draft: NextSegment.PathOf(directory, 0)))
         {
             byte[] piece = new byte[1 << 20];
-            for (long at = 0; at < torn.Length;)
-            {
-                int count = torn.File.Read(piece, at);
-                if (count == 0)
-                    break;
-                broken.Write(piece.AsSpan(0, count), at);
-                at += count;
-            }
-
-            broken.Sync();
+            while (broken.Length < torn.Length && torn.File.Read(piece, broken.Length) is > 0 and int count)
+                broken.Write(piece.AsSpan(0, count));
+            broken.Finish();
         }
 
-        files.SyncDirectory(directory);
         log.Info("repaired", new LogField("path", torn.Path), new LogField("error", "unexpected EOF"));
     }
 
@@ -307,22 +281,6 @@ public sealed partial class WriteAheadLog
             int count = file.Read(piece.AsSpan(0, (int)Math.Min(piece.Length, length - at)), at);
             file.Write(piece.AsSpan(0, count), at);
             at += count;
-        }
-    }
-
-    private static void SyncParent(IFileSystem files, string directory, WalOptions options)
-    {
-        string parent = directory[..(directory.LastIndexOf('/') + 1)];
-        try
-        {
-            files.SyncDirectory(parent.Length == 0 ? "." : parent);
-        }
-        catch (IOException)
-        {
-            // The next start must not regard this as the log of a member that was running.
-            string time = options.Time.GetUtcNow().ToString("yyyyMMdd.HHmmss.FFFFFF", CultureInfo.InvariantCulture);
-            files.Rename(directory, $"{directory}.broken.{time}");
-            throw;
         }
     }
 }

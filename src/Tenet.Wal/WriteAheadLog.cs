@@ -215,8 +215,7 @@ public sealed partial class WriteAheadLog : IDisposable
         FlushAndSync();
 
         // The header must be durable before the name, and the name before anything is acknowledged that is only in this segment.
-        _files.Rename(file.Path, segment.Path);
-        _files.SyncDirectory(_directory);
+        DurableName.Rename(_files, file.Path, segment.Path);
     }
 
     private void AppendHeader()

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Protocol.Etcdserverpb;
@@ -57,6 +58,33 @@ public sealed class UnlinkedFilesTests
 
         Assert.True(unlinked.IsEmpty);
         Assert.Equal([StepBytes, 0], lengths.Seen.Where(static seen => seen.Path == "/d/b").Select(static seen => seen.Length));
+    }
+
+    [LinuxFact]
+    public void A_file_is_shortened_only_if_it_has_no_other_name_and_no_other_reader()
+    {
+        using TemporaryDirectory directory = new();
+        UnlinkedFiles unlinked = new(new WakeSignal());
+        using IFile linked = Opened("linked"), read = Opened("read"), alone = Opened("alone");
+        using (Process link = Process.Start("ln", [linked.Path, directory["kept"]]))
+            link.WaitForExit();
+        using FileStream reader = File.OpenRead(read.Path);
+        foreach (IFile file in new[] { linked, read, alone })
+        {
+            File.Delete(file.Path);
+            unlinked.Add(file);
+            unlinked.Step();
+        }
+
+        Assert.Equal((2 * StepBytes, 2 * StepBytes, StepBytes), (new FileInfo(directory["kept"]).Length, reader.Length, alone.Length));
+        Assert.Equal(1, unlinked.Count);
+
+        IFile Opened(string name)
+        {
+            IFile file = OsFileSystem.Instance.Open(directory[name], FileOpenMode.CreateNew, FileAccess.ReadWrite);
+            file.SetLength(2 * StepBytes);
+            return file;
+        }
     }
 
     private sealed class FailedLength(string path, RecordedOperations others) : IDiskFaults

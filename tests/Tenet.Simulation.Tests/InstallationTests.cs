@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Offline.Plans;
 using Tenet.Server;

@@ -66,6 +66,19 @@ public sealed class TlsSettingsTests
         Assert.Throws<TlsSettingsException>(() => SelfSignedPair.Ensure(directory, [], 0, tls.Log));
     }
 
+    [Theory]
+    [InlineData("cert.pem")]
+    [InlineData("key.pem")]
+    public async Task A_self_signed_pair_that_a_power_cut_has_emptied_is_made_again(string emptied)
+    {
+        await using TlsFixture tls = new();
+        string directory = Path.Combine(tls.Scratch, "peer");
+        SelfSignedPair.Ensure(directory, [], 1, tls.Log);
+        await File.WriteAllTextAsync(Path.Combine(directory, emptied), "");
+        Uri uri = await tls.ListenAsync(SelfSignedPair.Ensure(directory, [], 1, tls.Log));
+        Assert.Equal("hello stranger", await tls.GreetAsync(uri, settings: new TlsSettings { SkipServerVerification = true }));
+    }
+
     private static string Written(TlsFixture tls, string text)
     {
         string path = Path.Combine(tls.Scratch, text.Replace(' ', '-'));

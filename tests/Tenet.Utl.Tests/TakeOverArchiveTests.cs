@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Archive;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Offline.Standbys;
 using Tenet.Protocol.Etcdserverpb;
@@ -76,6 +77,46 @@ public sealed class TakeOverArchiveTests : IDisposable
         Assert.Equal("abc", await BuildAsync(lead));
     }
 
+    [Theory]
+    [InlineData(null, "/data")]
+    [InlineData("/log", "/log")]
+    [InlineData(null, "/data/member/wal")]
+    public async Task A_take_over_on_a_mount_point_goes_on_after_a_power_cut_at_any_step_of_the_switch(string? walDirectory, string mountPoint)
+    {
+        SimFileSystem disk = new();
+        disk.Mount(mountPoint);
+        MemberOptions options = _options with { DataDirectory = "/data", WalDirectory = walDirectory };
+        WriteStandby("2a 2b", disk, options);
+        Note.Write(disk, options.MemberDirectory);
+        disk.MakeDurable();
+        StandbyRestore On(SimFileSystem files) => new(options, Environment(null) with { Files = files });
+        await On(disk).BuildAsync(Note, await new ArchiveComparison(options, Environment(null) with { Files = disk }, Note).RunAsync());
+        PowerCutsBeforeEach cuts = new(disk, cutsForEach: 1);
+        disk.Faults = cuts;
+        On(disk).SetAside();
+        On(disk).PutInPlace();
+        disk.Faults = null;
+        Assert.Contains(cuts.Disks, left => On(left).IsHalfDone);
+        foreach (SimFileSystem left in cuts.Disks.Append(disk))
+        {
+            StandbyRestore restore = On(left);
+            if (restore.IsHalfDone)
+            {
+                Assert.NotNull(restore.OriginIn(restore.Staged.MemberDirectory));
+                restore.PutInPlace();
+            }
+
+            // The standby is as it was, or its log and its database are both aside.
+            bool isDone = restore.OriginIn(options.MemberDirectory) is not null;
+            string formerLog = !isDone ? options.EffectiveWalDirectory : mountPoint == "/data" ? "/data/member.removed/wal" : $"{mountPoint}/wal.removed";
+            Assert.Equal(2UL, WriteAheadLog.Verify(left, formerLog, WalSnapshot.Beginning).Commit);
+            Assert.Equal(Note.Index, StandbyNote.Read(left, isDone ? "/data/member.removed" : options.MemberDirectory)!.Index);
+            Assert.Equal(isDone ? 2 : 0, StoredState.Of(left, options.BackendPath).Keys.Count);
+            Assert.Equal(isDone ? 1UL : 0, WriteAheadLog.ValidSnapshots(left, options.EffectiveWalDirectory)[^1].Index);
+            Assert.True(left.DirectoryExists($"{mountPoint}/lost+found"));
+        }
+    }
+
     [Fact]
     public async Task More_writes_than_fit_into_memory_are_left_to_a_restore()
     {
@@ -113,12 +154,14 @@ public sealed class TakeOverArchiveTests : IDisposable
 
     private ArchiveComparison Comparison() => new(_options, Environment(_archive.Store), Note);
 
-    private void WriteStandby(string history)
+    private void WriteStandby(string history) => WriteStandby(history, Files, _options);
+
+    private static void WriteStandby(string history, IFileSystem files, MemberOptions options)
     {
-        Directory.CreateDirectory(_options.SnapshotDirectory);
-        Backend.Open(Files, _options.BackendPath, new BackendOptions()).Dispose();
+        files.CreateDirectory(options.SnapshotDirectory);
+        Backend.Open(files, options.BackendPath, new BackendOptions()).Dispose();
         byte[] owner = new Metadata { NodeID = 1, ClusterID = Note.ClusterId }.ToByteArray();
-        using WriteAheadLog log = WriteAheadLog.Create(Files, _options.EffectiveWalDirectory, owner, new WalOptions { SegmentBytes = 1 << 16 });
+        using WriteAheadLog log = WriteAheadLog.Create(files, options.EffectiveWalDirectory, owner, new WalOptions { SegmentBytes = 1 << 16 });
         log.Save(new HardState(2, 0, Committed), EntriesOf(history));
     }
 

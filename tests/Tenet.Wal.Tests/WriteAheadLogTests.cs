@@ -329,28 +329,29 @@ public class WriteAheadLogTests
     }
 
     [Fact]
-    public void Creation_refuses_a_directory_with_a_log_and_clears_leftovers()
+    public void Creation_refuses_a_directory_with_a_log_and_clears_only_its_own_leftovers()
     {
         SimFileSystem disk = NewDisk();
-        disk.CreateDirectory(WalPath + ".tmp/old");
+        disk.CreateDirectory(WalPath + ".tmp/other");
         disk.CreateDirectory(WalPath + "/empty");
+        disk.WriteFile(WalPath + "/1.tmp", "old"u8);
         Assert.False(WriteAheadLog.Exists(disk, WalPath));
         Create(disk).Dispose();
         Assert.True(WriteAheadLog.Exists(disk, WalPath));
-        Assert.Equal(["wal"], disk.List("/data/member"));
+        Assert.Equal(["wal", "wal.tmp"], disk.List("/data/member"));
+        Assert.Equal(["0000000000000000-0000000000000000.wal", "empty"], disk.List(WalPath));
         IOException exists = Assert.Throws<IOException>(() => Create(disk));
         Assert.Contains("file already exists", exists.Message, StringComparison.Ordinal);
         Assert.False(WriteAheadLog.Exists(disk, "/data/none"));
     }
 
     [Fact]
-    public void A_log_whose_name_cannot_be_made_durable_is_moved_away()
+    public void A_log_whose_name_cannot_be_made_durable_is_deleted()
     {
         SimFileSystem disk = NewDisk();
-        disk.Faults = new Fail(operation => operation is { Operation: DiskOperation.SyncDirectory, Path: "/data/member/" });
+        disk.Faults = new Fail(operation => operation is { Operation: DiskOperation.SyncDirectory, Path: WalPath });
         Assert.Throws<IOException>(() => Create(disk));
-        string left = Assert.Single(disk.List("/data/member"));
-        Assert.Matches(@"^wal\.broken\.\d{8}\.\d{6}(\.\d{1,6})?$", left);
+        Assert.Empty(disk.List(WalPath));
         Assert.False(WriteAheadLog.Exists(disk, WalPath));
     }
 

@@ -49,7 +49,9 @@ internal sealed record LogSettings(LogLevel Level, LogFormat Format, bool Format
     {
         try
         {
+#pragma warning disable RS0030 // A log grows under its name, and may be a pipe.
             return Rotation is not null ? new RotatingFile(path, Rotation, time) : new FileStream(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+#pragma warning restore RS0030
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

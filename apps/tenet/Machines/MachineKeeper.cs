@@ -124,8 +124,8 @@ internal sealed class MachineKeeper : IAsyncDisposable
             _machine.Options.AuditLog?.Record(AuditedAction.Move(_machine.Options.Name, former, _machine.PeerUrl));
         }
 
-        WholeFile.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Peers]);
-        WholeFile.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Clone]);
+        DurableName.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Peers]);
+        DurableName.Delete(OsFileSystem.Instance, _machine.Files[MachineLayout.Clone]);
         _isListed = true;
     }
 

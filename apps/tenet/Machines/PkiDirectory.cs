@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Google.Protobuf;
 using Tenet.Archive;
+using Tenet.Client.Connections;
 using Tenet.CommandLine;
 using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
@@ -83,6 +84,16 @@ internal sealed class PkiDirectory(string directory) : IMachineSecrets
     /// <summary>The name under which a file waits to replace this one.</summary>
     public static string Staged(string name) => name + ".next";
 
+    /// <summary>True for a file that Tenet makes here, also as a draft. All others are the operator's.</summary>
+    public static bool IsOwn(string name)
+    {
+        string final = Without(Without(name, DurableFile.DraftSuffix), Staged(""));
+        bool isFormerKeys = final.StartsWith(MachineLayout.ArchiveKeys + ".", StringComparison.Ordinal) && final.Skip(MachineLayout.ArchiveKeys.Length + 1).All(char.IsAsciiDigit);
+        return isFormerKeys || final == ConnectionFile.Name || MachineLayout.PkiFiles.Contains(final);
+
+        static string Without(string name, string suffix) => name.EndsWith(suffix, StringComparison.Ordinal) ? name[..^suffix.Length] : name;
+    }
+
     public bool IsStaged(string name) => OsFileSystem.Instance.FileExists(this[Staged(name)]);
 
     public void MakeKey(string name)
@@ -92,14 +103,7 @@ internal sealed class PkiDirectory(string directory) : IMachineSecrets
     }
 
     /// <summary>Puts those that are staged in place. Nothing slow comes between them, because others read a key and its certificate at any time.</summary>
-    public void PutInPlace(params string[] names)
-    {
-        string[] staged = [.. names.Where(IsStaged)];
-        foreach (string name in staged)
-            OsFileSystem.Instance.Rename(this[Staged(name)], this[name]);
-        if (staged.Length > 0)
-            OsFileSystem.Instance.SyncDirectory(directory);
-    }
+    public void PutInPlace(params string[] names) => DurableName.Rename(OsFileSystem.Instance, [.. names.Where(IsStaged).Select(name => (this[Staged(name)], this[name]))]);
 
     /// <returns>Null if there is no such file.</returns>
     public byte[]? Read(string name) => WholeFile.Read(OsFileSystem.Instance, this[name], JoinProtocol.ResponseBytesMax);

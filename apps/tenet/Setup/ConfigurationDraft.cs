@@ -72,24 +72,27 @@ internal sealed class ConfigurationDraft(string path, string pki)
     /// <param name="share">Lets the service read a file. That must hold from the moment at which the file has its name.</param>
     public void Stage(Action<string> share)
     {
-        WholeFile.Write(OsFileSystem.Instance, NextPath, Encoding.UTF8.GetBytes(_text));
+        using DurableFile next = new(OsFileSystem.Instance, NextPath);
+        next.Write(Encoding.UTF8.GetBytes(_text));
         if (File.Exists(path) && !OperatingSystem.IsWindows())
-            File.SetUnixFileMode(NextPath, File.GetUnixFileMode(Target));
+            next.SetMode(File.GetUnixFileMode(Target));
+        next.Finish();
         share(NextPath);
     }
 
     public void Discard()
     {
-        WholeFile.Delete(OsFileSystem.Instance, NextPath);
-        WholeFile.Delete(OsFileSystem.Instance, NextPath + ".tmp");
+        DurableName.Delete(OsFileSystem.Instance, NextPath);
+        DurableName.Delete(OsFileSystem.Instance, NextPath + DurableFile.DraftSuffix);
     }
 
-    /// <summary>Does nothing if no text is staged.</summary>
+    /// <summary>If no text is staged, it only syncs what a killed command has renamed.</summary>
     public void PutInPlace()
     {
         if (File.Exists(NextPath))
-            OsFileSystem.Instance.Rename(NextPath, Target);
-        OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(Target)!);
+            DurableName.Rename(OsFileSystem.Instance, NextPath, Target);
+        else
+            OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(Target)!);
     }
 
     private void Read(string text)

@@ -81,8 +81,9 @@ internal sealed class Founding(Installation installation, RestoreFlags source, A
         {
             // The service's user makes the data, and may not open root's snapshot.
             string given = Path.Combine(_alone.DataDirectory, $"{DataFiles.RestoreSource}.given");
-            await using (FileStream copy = File.Create(given))
-                await snapshot.CopyToAsync(copy, cancellation);
+            await using DurableFile copy = new(OsFileSystem.Instance, given);
+            await snapshot.CopyToAsync(copy, cancellation);
+            copy.Finish();
             await new SnapshotRequest(given, RestoreFlags.SnapshotBump, Replaces: 0).BuildAsync(_alone, _environment);
             _earlier = IsCopy ? null : await ReplacedAsync(null);
             return;

@@ -296,7 +296,9 @@ internal sealed class Installation : IDisposable
         try
         {
             WrittenPaths.CreateReadable(directory, _undo);
+#pragma warning disable RS0030 // A lock without content.
             FileStream held = new(Path.Combine(directory, ".lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+#pragma warning restore RS0030
             _undo.Push(held.Dispose);
             return held;
         }

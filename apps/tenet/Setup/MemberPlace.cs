@@ -52,7 +52,7 @@ internal sealed class MemberPlace(Machine machine)
             Address = edited is null || edited.Member.AdvertisePeerUrls.SequenceEqual(Member.AdvertisePeerUrls) ? AddressChange.None : AddressAfter(edited),
             Name = edited is null || edited.Member.Name == Member.Name ? NameChange.None : IsNameTaken() ? NameChange.Taken : NameChange.New,
             LeftBehind = edited is null ? null : LeftBehind(edited, getsData: order != SetupOrder.Init),
-            IsSplit = Member.WalDirectory is not null || WrittenPaths.IsMountPoint(Member.MemberDirectory),
+            IsSplit = new MemberFiles(OsFileSystem.Instance, Member).SeparateLog is not null || WrittenPaths.IsMountPoint(Member.MemberDirectory),
             Keys = keys is null ? GivenKeys.None : isInUse && machine.Files.Read(MachineLayout.ArchiveKeys)?.SequenceEqual(keys) == false ? GivenKeys.Conflicting : GivenKeys.Usable,
             HasArchive = machine.Options.Archive is not null,
         };

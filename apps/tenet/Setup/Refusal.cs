@@ -20,7 +20,7 @@ internal abstract record Refusal(string Problem, string Advice, int Code = ExitC
     public sealed record AddressOfAnother() : Refusal("nothing was changed, because that is the address of another machine of the cluster, and not of this one", "Check --host");
 
     public sealed record DataNotMoved(string From, string To)
-        : Refusal("nothing was changed, because the data has not moved", $"Stop the member, move {From} to {To}, and repeat this command");
+        : Refusal("nothing was changed, because the data has not moved", $"Stop the member, move {From} to {To} (only its content if that exists), and repeat this command");
 
     public sealed record NameAndAddress() : Refusal("a member changes its --name and its address in two steps", "If this machine is a clone, run 'tenet reset' first");
 
@@ -35,7 +35,7 @@ internal abstract record Refusal(string Problem, string Advice, int Code = ExitC
         $"'tenet init' alone starts it. To replace it, stop all members and move {Member} away. After a drill, run 'tenet reset' first");
 
     public sealed record SplitData(string Member)
-        : Refusal($"a restore cannot use --wal-dir, or a mount point at {Member}", "Restore with --wal-dir \"\" and another --data-dir, and move the files afterwards");
+        : Refusal($"a restore cannot use --wal-dir, or a mount point at {Member} or at its wal", "Restore with --wal-dir \"\" and another --data-dir, and move the files afterwards");
 
     public sealed record RestoreInterrupted() : Refusal("a restore was interrupted on this machine", "Repeat that command");
 

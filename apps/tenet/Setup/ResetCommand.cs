@@ -3,6 +3,7 @@ using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Server;
+using Tenet.Wal;
 
 namespace Tenet.App.Setup;
 
@@ -67,10 +68,20 @@ internal sealed class ResetCommand(FlagSet flags)
         bool isInterrupted = File.Exists(Path.Combine(_setup.DataDirectory, DataFiles.FoundingToken)) || Directory.Exists(Path.Combine(pki, MachineLayout.Staged));
         if (!installation.IsConfigured && !isInterrupted && !File.Exists(Path.Combine(pki, MachineLayout.Mark)))
             return [];
-        IEnumerable<string> data = installation.IsConfigured ? DataOf(installation.Member) : Entries(_setup.DataDirectory, "member.*").Where(_ => isInterrupted);
+        IEnumerable<string> data = installation.IsConfigured ? DataOf(installation.Member) : DataOf(new MemberOptions { Name = "", DataDirectory = Path.GetFullPath(_setup.DataDirectory) }).Where(_ => isInterrupted);
         IEnumerable<string> ofService = ServiceVariables.FileNames.Prepend(ServiceChange.DirectoryName).Select(name => Path.Combine(_setup.Directory, name));
         string configuration = installation.ConfigurationPath;
-        return [pki, .. data, .. ofService, configuration + Installation.BeforeCopy, configuration + ".new", configuration];
+        return [.. KeysIn(pki), .. data, .. ofService, configuration + Installation.BeforeCopy, configuration + ".new", configuration];
+    }
+
+    /// <summary>The whole directory, unless the operator keeps files there.</summary>
+    private static string[] KeysIn(string pki)
+    {
+        string[] all = Entries(pki, "*");
+        string[] own = [.. all.Where(static path => Path.GetFileName(path) is MachineLayout.Staged or MachineLayout.Switch || PkiDirectory.IsOwn(Path.GetFileName(path)))];
+
+        // Without a configuration, the mark tells a repeated command that the rest is Tenet's.
+        return own.Length == all.Length && !WrittenPaths.IsMountPoint(pki) ? [pki] : [.. own.OrderBy(static path => Path.GetFileName(path) == MachineLayout.Mark)];
     }
 
     /// <summary>The directories may hold other things, so only a member's own names count.</summary>
@@ -78,8 +89,22 @@ internal sealed class ResetCommand(FlagSet flags)
     {
         if (!Path.IsPathRooted(member.DataDirectory) || !Path.IsPathRooted(member.EffectiveWalDirectory))
             throw new IOException("cannot tell where the data is: write data-dir and wal-dir into the configuration as absolute paths");
-        string[] logs = member.WalDirectory?.TrimEnd('/') is { } log ? [log, log + ".removed", .. Entries(Path.GetDirectoryName(log), $"{Path.GetFileName(log)}.damaged-*")] : [];
-        return [.. logs, .. Entries(member.DataDirectory, "member.*"), .. Entries(member.DataDirectory, $"{DataFiles.DamageReport}.*")];
+        MemberFiles files = new(OsFileSystem.Instance, member);
+        IEnumerable<string> beside = Entries(member.DataDirectory, "*").Where(static path => DataFiles.IsOwn(Path.GetFileName(path)));
+        return [.. files.SeparateLog?.OwnPaths ?? [], .. FormerLogs(member), .. files.Paths, .. beside];
+    }
+
+    /// <summary>Older releases have set a log aside by renaming its directory, with all that was in it.</summary>
+    private static IEnumerable<string> FormerLogs(MemberOptions member)
+    {
+        if (member.WalDirectory?.TrimEnd('/') is not { } log)
+            yield break;
+        foreach (string former in Entries(Path.GetDirectoryName(log), $"{Path.GetFileName(log)}.damaged-*").Append(log + ".removed"))
+        {
+            string[] own = [.. new LogDirectory(OsFileSystem.Instance, former).OwnPaths];
+            foreach (string path in own.Length > 0 && own.Length == Entries(former, "*").Length ? [former] : own)
+                yield return path;
+        }
     }
 
     /// <summary>The pattern <c>name.*</c> also finds <c>name</c>.</summary>
@@ -105,18 +130,8 @@ internal sealed class ResetCommand(FlagSet flags)
 
     private static void Delete(string path)
     {
-        try
-        {
-            if (Directory.Exists(path))
-                Directory.Delete(path, recursive: true);
-            else
-                File.Delete(path);
-        }
-        catch (IOException) when (Directory.Exists(path) && Entries(path, "*").Length == 0)
-        {
-            // A mount point stays.
-        }
-
+        OsFileSystem.Instance.DeleteDirectory(path);
+        OsFileSystem.Instance.DeleteFile(path);
         OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 }

@@ -43,7 +43,7 @@ internal static class ServiceChange
             Rename(Unfinished, Kept);
         }
 
-        WholeFile.Delete(OsFileSystem.Instance, Seal);
+        DurableName.Delete(OsFileSystem.Instance, Seal);
         if (concernsBackup)
             WholeFile.Write(OsFileSystem.Instance, BackupNote, []);
     }
@@ -69,13 +69,13 @@ internal static class ServiceChange
     public static void RollBack()
     {
         SystemdService.Stop();
-        WholeFile.Delete(OsFileSystem.Instance, Seal);
+        DurableName.Delete(OsFileSystem.Instance, Seal);
         foreach (string file in Files)
         {
             string copy = Path.Combine(Kept, Path.GetFileName(file));
             if (!File.Exists(copy))
             {
-                WholeFile.Delete(OsFileSystem.Instance, file);
+                DurableName.Delete(OsFileSystem.Instance, file);
                 continue;
             }
 
@@ -88,18 +88,14 @@ internal static class ServiceChange
         Close();
     }
 
-    /// <summary>.NET cannot read a file's owner.</summary>
+    /// <summary>.NET can copy neither a file's owner nor its ACL.</summary>
     private static void Copy(string from, string to)
     {
         SystemdService.Run("cp", "-p", from, to);
         SystemdService.Run("sync", to);
     }
 
-    private static void Rename(string from, string to)
-    {
-        OsFileSystem.Instance.Rename(from, to);
-        OsFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(to)!);
-    }
+    private static void Rename(string from, string to) => DurableName.Rename(OsFileSystem.Instance, from, to);
 
     private static string Hash() => string.Join('\n', Files.Select(static file => File.Exists(file) ? Convert.ToHexString(Sha256.Of(File.ReadAllBytes(file))) : ""));
 }

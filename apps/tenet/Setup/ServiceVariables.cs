@@ -123,9 +123,10 @@ internal static partial class ServiceVariables
 
     private static string WriteCopy(string path, string certificates)
     {
-        WholeFile.Write(OsFileSystem.Instance, path, Encoding.UTF8.GetBytes(certificates));
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        using DurableFile copy = new(OsFileSystem.Instance, path);
+        copy.Write(Encoding.UTF8.GetBytes(certificates));
+        copy.SetMode(FilePermissions.Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        copy.Finish();
         return path;
     }
 

@@ -26,7 +26,7 @@ internal sealed record SetupFacts(SetupOrder Order, string Directory, string Mem
     /// <summary>A directory that the flags move, although its data has not moved.</summary>
     public (string From, string To)? LeftBehind { get; init; }
 
-    /// <summary>True if one renaming cannot put data in place: the log has its own directory, or <c>member</c> is a mount point.</summary>
+    /// <summary>True if one renaming cannot put data in place: the log has its own directory or disk, or <c>member</c> is a mount point.</summary>
     public bool IsSplit { get; init; }
 
     public GivenKeys Keys { get; init; }

@@ -1,3 +1,4 @@
+using Tenet.App.Machines;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Server;
@@ -66,10 +67,9 @@ internal sealed class Stage(IFileSystem files, string pki, MemberOptions member)
 
         // The data goes here, so that a later run, which finishes the switch, never has to delete any. Its log must not outlast its database.
         if (files.DirectoryExists(NextMember) && files.DirectoryExists(member.MemberDirectory))
-            files.Rename(member.MemberDirectory, Path.Combine(Data, DataFiles.Removed));
+            DurableName.Rename(files, member.MemberDirectory, Path.Combine(Data, DataFiles.Removed));
         Sync(Pki, Data, member.DataDirectory);
-        files.Rename(Pki, Decided);
-        Sync(pki);
+        DurableName.Rename(files, Pki, Decided);
     }
 
     /// <summary>Puts the files and the data in place. It needs no space.</summary>
@@ -80,15 +80,15 @@ internal sealed class Stage(IFileSystem files, string pki, MemberOptions member)
             if (name.EndsWith(Gone, StringComparison.Ordinal))
                 files.DeleteFile(Path.Combine(pki, name[..^Gone.Length]));
             else
-                files.Rename(Path.Combine(Decided, name), Path.Combine(pki, name));
+                DurableName.Rename(files, Path.Combine(Decided, name), Path.Combine(pki, name));
         }
 
         if (files.FileExists(Path.Combine(Data, DataFiles.FoundingToken)))
-            files.Rename(Path.Combine(Data, DataFiles.FoundingToken), Path.Combine(member.DataDirectory, DataFiles.FoundingToken));
+            DurableName.Rename(files, Path.Combine(Data, DataFiles.FoundingToken), Path.Combine(member.DataDirectory, DataFiles.FoundingToken));
         if (files.DirectoryExists(NextMember) && files.DirectoryExists(member.MemberDirectory))
             throw new IOException($"an interrupted restore cannot be finished, because {member.MemberDirectory} is in the way. Move it away, and repeat this command");
         if (files.DirectoryExists(NextMember))
-            files.Rename(NextMember, member.MemberDirectory);
+            DurableName.Rename(files, NextMember, member.MemberDirectory);
         Sync(pki, member.DataDirectory);
     }
 
@@ -103,8 +103,8 @@ internal sealed class Stage(IFileSystem files, string pki, MemberOptions member)
 
     private static bool IsOfKeys(string name) => name.StartsWith(MachineLayout.ArchiveKeys, StringComparison.Ordinal);
 
-    /// <summary>A file that the member's user cannot read is somebody else's, and stays. The archive's keys must never be overlooked.</summary>
-    private string[] OwnFiles() => [.. files.List(pki).Where(name => name != MachineLayout.Lock && (name == MachineLayout.ArchiveKeys || CanRead(name)))];
+    /// <summary>A file that has another name, or that the member's user cannot read, is somebody else's, and stays. The archive's keys must never be overlooked.</summary>
+    private string[] OwnFiles() => [.. files.List(pki).Where(name => name != MachineLayout.Lock && PkiDirectory.IsOwn(name) && (name == MachineLayout.ArchiveKeys || CanRead(name)))];
 
     private bool CanRead(string name)
     {

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using Tenet.CommandLine;
+using Tenet.Foundation.Files;
 
 namespace Tenet.App.Setup;
 
@@ -59,10 +61,8 @@ internal sealed class SystemdService(ServiceAccount account)
     /// <summary>Points the unit at the configuration, and lets it write where that says.</summary>
     public static void Configure(string configuration, WrittenPaths paths)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(DropIn)!);
-        File.WriteAllText(DropIn + ".new", DropInOf(configuration, paths));
-        Run("sync", DropIn + ".new");
-        File.Move(DropIn + ".new", DropIn, overwrite: true);
+        WrittenPaths.CreateReadable(Path.GetDirectoryName(DropIn), undo: []);
+        WholeFile.Write(OsFileSystem.Instance, DropIn, Encoding.UTF8.GetBytes(DropInOf(configuration, paths)), FilePermissions.Shared);
         Run("systemctl", "daemon-reload");
         Run("systemctl", "enable", "--quiet", Unit);
 
@@ -78,11 +78,11 @@ internal sealed class SystemdService(ServiceAccount account)
         Stop();
         Run("systemctl", "disable", "--quiet", Unit);
         Run("sync", "--file-system", DropIn);
-        File.Delete(DropIn);
+        DurableName.Delete(OsFileSystem.Instance, DropIn);
         Run("systemctl", "daemon-reload");
     }
 
-    public static void NoteChange() => File.WriteAllText(ChangeNote, "");
+    public static void NoteChange() => WholeFile.Write(OsFileSystem.Instance, ChangeNote, [], FilePermissions.Shared);
 
     public static void Start() => Run("systemctl", "start", "--no-block", Unit);
 

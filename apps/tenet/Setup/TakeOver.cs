@@ -144,7 +144,7 @@ internal sealed class TakeOver
             return "the main site still writes to the archive, so it serves. Stop its members. To take over without its later writes, add --accept-loss";
         if (found.Lead.BetterRestore is not { } point || AcceptsLoss)
             return null;
-        string data = string.Join(" and ", new[] { MemberDirectory, _options.Member.WalDirectory }.OfType<string>());
+        string data = MemberDirectory + (_options.Member.WalDirectory is { } log ? $" and the segments in {log}" : "");
         return $"a restore loses less. For that, stop the standby, move {data} away, and run {RestoreCommand(point)}. To take over without those writes, add --accept-loss";
     }
 

@@ -11,9 +11,12 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
     private const UnixFileMode Readable = FilePermissions.PrivateDirectory | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
     /// <summary>Those without which the member must not start. A log's whole directory counts, because its files are rotated.</summary>
-    public string[] Needed => [settings.Text("pki-dir"), options.Member.DataDirectory, .. ParentsOf([options.Member.WalDirectory?.TrimEnd('/'), .. LogFiles])];
+    public string[] Needed => [settings.Text("pki-dir"), options.Member.DataDirectory, .. WalPlace.Concat(ParentsOf(LogFiles)).Distinct()];
 
     public string[] Archive => options.Archive is DirectoryStore store ? [store.Place] : [];
+
+    /// <summary>The member makes the directory of its write-ahead log itself, unless that is a mount point.</summary>
+    private IEnumerable<string> WalPlace => options.Member.WalDirectory?.TrimEnd('/') is not { } log ? [] : IsMountPoint(log) ? [log] : ParentsOf([log]);
 
     /// <summary>The service has a relative path in its own directory.</summary>
     private IEnumerable<string> LogFiles =>
@@ -73,9 +76,9 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
         }
     }
 
-    private static IEnumerable<string> ParentsOf(string?[] paths) => paths.Select(static path => Path.GetDirectoryName(path)).OfType<string>().Distinct();
+    private static IEnumerable<string> ParentsOf(IEnumerable<string> paths) => paths.Select(static path => Path.GetDirectoryName(path)).OfType<string>().Distinct();
 
-    public static bool IsMountPoint(string? directory) => directory != Path.GetPathRoot(directory) && Directory.GetLogicalDrives().Contains(directory);
+    public static bool IsMountPoint(string? directory) => directory is not null && directory != Path.GetPathRoot(directory) && ((IFileSystem)OsFileSystem.Instance).IsMountPoint(directory);
 
     /// <summary>Only such a directory is given to the service. One with other content belongs to somebody.</summary>
     private static bool IsFree(string directory) => Directory.Exists(directory)

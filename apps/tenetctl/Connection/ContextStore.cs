@@ -103,23 +103,21 @@ internal sealed class ContextStore(string? directory)
 
     public void Use(string name) => Write(CurrentPath, Encoding.ASCII.GetBytes(name + "\n"));
 
-    public void Remove(string name) => Change(() => File.Delete(PathOf(name)));
+    public void Remove(string name) => Change(() => DurableName.Delete(OsFileSystem.ForOutput, PathOf(name)));
 
     private void Write(string path, byte[] content) => Change(() =>
     {
-        DurableDirectory.Create(OsFileSystem.Instance, Path.GetFullPath(Place));
+        DurableDirectory.Create(OsFileSystem.ForOutput, Path.GetFullPath(Place));
         using PrivateFile file = new(path, "Remove it");
         file.Stream.Write(content);
-        file.Commit();
+        file.Stream.Finish();
     });
 
-    /// <summary>The directory is synced, so that a crash cannot bring back a context that the user has left.</summary>
     private void Change(Action change)
     {
         try
         {
             change();
-            OsFileSystem.Instance.SyncDirectory(Path.GetFullPath(Place));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -152,7 +152,7 @@ internal sealed class ExportCommand
         Totals totals;
         using (KeyFileWriter writer = new(file.Stream, format))
             totals = await WriteAsync(pairs, writer, console, interruption.Token);
-        file.Commit();
+        file.Stream.Finish();
         return totals;
     }
 

@@ -3,11 +3,10 @@ using Tenet.Foundation.Files;
 
 namespace Tenet.Ctl.Files;
 
-/// <summary>A new file that only its owner can read. It gets its name when it is complete and synced; an older file of that name stays until then.</summary>
+/// <summary>A <see cref="DurableFile"/> that the user has named. It follows a symbolic link, replaces no pipe or device, and leaves no draft when the terminal is lost.</summary>
 internal sealed class PrivateFile : IDisposable
 {
     private readonly Lock _creation = new();
-    private readonly string _path;
     private readonly string _partPath;
     private readonly PosixSignalRegistration? _hangUp;
 
@@ -17,17 +16,14 @@ internal sealed class PrivateFile : IDisposable
         if (path.Length == 0)
             throw new IOException("the name of the file is empty");
         FileInfo named = new(path);
-        _path = (named.LinkTarget is null ? null : named.ResolveLinkTarget(returnFinalTarget: true)?.FullName) ?? named.FullName;
-        if (IsSpecial(named.FullName) || IsSpecial(_path))
+        string target = (named.LinkTarget is null ? null : named.ResolveLinkTarget(returnFinalTarget: true)?.FullName) ?? named.FullName;
+        if (IsSpecial(named.FullName) || IsSpecial(target))
             throw new IOException($"{path} is no regular file. {ifSpecial}");
-        if (Directory.Exists(_path))
+        if (Directory.Exists(target))
             throw new IOException($"{path} is a directory");
-        if (!Directory.Exists(Path.GetDirectoryName(_path)))
+        if (!Directory.Exists(Path.GetDirectoryName(target)))
             throw new IOException($"open {path}: no such file or directory");
-        _partPath = $"{_path}.{Random.Shared.Next():x8}.part";
-        FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        _partPath = $"{target}.{Random.Shared.Next():x8}.part";
         // A lost terminal and SIGQUIT end the process without disposing anything. Their handlers come first, and wait until the file exists.
         lock (_creation)
         {
@@ -36,7 +32,7 @@ internal sealed class PrivateFile : IDisposable
                 AppDomain.CurrentDomain.ProcessExit += DeletePart;
             try
             {
-                Stream = new FileStream(_partPath, options);
+                Stream = new DurableFile(OsFileSystem.ForOutput, target, _partPath);
             }
             catch
             {
@@ -46,33 +42,16 @@ internal sealed class PrivateFile : IDisposable
         }
     }
 
-    public FileStream Stream { get; }
-
-    /// <exception cref="IOException">The file cannot be synced or renamed.</exception>
-    public void Commit() => Commit(this);
-
-    /// <exception cref="IOException">A file cannot be synced or renamed.</exception>
-    public static void Commit(params PrivateFile[] files)
-    {
-        foreach (PrivateFile file in files)
-        {
-            file.Stream.Flush(flushToDisk: true);
-            file.Stream.Dispose();
-        }
-
-        foreach (PrivateFile file in files)
-            File.Move(file._partPath, file._path, overwrite: true);
-    }
+    public DurableFile Stream { get; }
 
     public void Dispose()
     {
         Stream.Dispose();
-        File.Delete(_partPath);
         Unregister();
     }
 
     /// <summary>The renaming would replace a device, a named pipe or the file behind a descriptor, instead of writing to it.</summary>
-    private static bool IsSpecial(string path) =>
+    public static bool IsSpecial(string path) =>
         Path.GetDirectoryName(path) is "/dev" or "/dev/fd" || path.StartsWith("/proc/", StringComparison.Ordinal) || (OperatingSystem.IsLinux() && Posix.IsSpecialFile(path));
 
     private void DeletePart(object? sender, EventArgs exit)

@@ -48,7 +48,9 @@ internal sealed class BlockSpool(Func<string> createFile) : IDisposable
             if (_file is null)
             {
                 string path = createFile();
+#pragma warning disable RS0030 // Scratch space, whose name goes at once.
                 _file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete);
+#pragma warning restore RS0030
                 File.Delete(path);
             }
 

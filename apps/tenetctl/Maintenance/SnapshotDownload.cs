@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Microsoft.Win32.SafeHandles;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Files;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
@@ -13,8 +13,8 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Ctl.Maintenance;
 
 /// <summary>
-/// Downloads a member's database to a file. The temporary file <c>.part</c> is renamed after it is complete and synced. Therefore a file
-/// with the final name is always a complete snapshot, and an older one is kept until then.
+/// Downloads a member's database to a file. The temporary file <c>.part</c> is renamed after it is complete and synced, and then its
+/// directory is synced. Therefore a file with the final name is always a complete snapshot, and an older one is kept until then.
 /// </summary>
 internal sealed class SnapshotDownload(Session session, string path)
 {
@@ -35,20 +35,18 @@ internal sealed class SnapshotDownload(Session session, string path)
         long start = Stopwatch.GetTimestamp();
         try
         {
-            long size;
-            await using (FileStream file = Open())
-            {
-                _log.Write("info", "created temporary db file", ("path", _partPath));
-                _log.Write("info", "fetching snapshot", ("endpoint", endpoint));
-                size = await FetchAsync(file.SafeFileHandle, options);
-                if (size % SectorSize != ChecksumSize)
-                    throw new CommandException(ExitCode.Interrupted, $"sha256 checksum not found [bytes: {size}]");
-                file.Flush(flushToDisk: true);
-            }
+            using DurableFile file = Open();
+            _log.Write("info", "created temporary db file", ("path", _partPath));
+            _log.Write("info", "fetching snapshot", ("endpoint", endpoint));
+            long size = await FetchAsync(file.Draft, options);
+            if (size % SectorSize != ChecksumSize)
+                throw new CommandException(ExitCode.Interrupted, $"sha256 checksum not found [bytes: {size}]");
 
+            // A disk that fails here is reported as a failed write.
+            file.Draft.Sync();
             _log.Write("info", "fetched snapshot",
                 ("endpoint", endpoint), ("size", ByteCounts.Format(size)), ("took", GoDuration.Format(Stopwatch.GetElapsedTime(start))), ("etcd-version", _version));
-            Rename();
+            Finish(file);
             _log.Write("info", "saved", ("path", path));
             return _version;
         }
@@ -60,14 +58,9 @@ internal sealed class SnapshotDownload(Session session, string path)
         {
             throw new CommandException(ExitCode.Interrupted, $"could not write snapshot: {FileProblem.Text(exception)}", exception);
         }
-        finally
-        {
-            if (File.Exists(_partPath))
-                File.Delete(_partPath);
-        }
     }
 
-    private async Task<long> FetchAsync(SafeFileHandle file, CallOptions options)
+    private async Task<long> FetchAsync(IFile file, CallOptions options)
     {
         using ProgressLine progress = new(_console);
         CopySpace space = CopySpace.Beside(OsFileSystem.Instance, _partPath);
@@ -79,7 +72,7 @@ internal sealed class SnapshotDownload(Session session, string path)
             if (size == 0)
                 space.Require(response.Blob.Length + (long)response.RemainingBytes);
             space.Take(response.Blob.Length);
-            LargeFiles.WriteBehind(file, _partPath, response.Blob.Span, size);
+            file.WriteBehind(response.Blob.Span, size);
             size += response.Blob.Length;
             progress.Show($"{ByteCounts.Format(size)} of {ByteCounts.Format(size + (long)response.RemainingBytes)}");
         }
@@ -87,27 +80,26 @@ internal sealed class SnapshotDownload(Session session, string path)
         return size;
     }
 
-    private FileStream Open()
+    private DurableFile Open()
     {
-        FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        if (path.Length > 0 && PrivateFile.IsSpecial(Path.GetFullPath(path)))
+            throw new CommandException(ExitCode.Interrupted, $"{path} is no regular file. Give the name of one");
         try
         {
-            return new(_partPath, options);
+            return new(OsFileSystem.ForOutput, path, _partPath);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            string problem = exception is DirectoryNotFoundException ? "no such file or directory" : FileProblem.Text(exception);
+            string problem = exception is DirectoryNotFoundException ? "no such file or directory" : FileProblem.Text(exception).Replace($"open {_partPath}: ", "", StringComparison.Ordinal);
             throw new CommandException(ExitCode.Interrupted, $"could not open {_partPath} (open {_partPath}: {problem})", exception);
         }
     }
 
-    private void Rename()
+    private void Finish(DurableFile file)
     {
         try
         {
-            File.Move(_partPath, path, overwrite: true);
+            file.Finish();
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -16,7 +16,7 @@ internal static class StatusBundle
         {
             using PrivateFile file = new(path, ifSpecial: "Give --bundle the name of one");
             StatusJson.Write(file.Stream, survey, verdict, details);
-            file.Commit();
+            file.Stream.Finish();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -48,7 +48,7 @@ internal sealed class ClientFiles(string directory) : IDisposable
     /// <returns>When the certificate expires.</returns>
     public DateTimeOffset Write(IssueResponse issued, IReadOnlyList<string> endpoints)
     {
-        DurableDirectory.Create(OsFileSystem.Instance, Path.GetFullPath(directory));
+        DurableDirectory.Create(OsFileSystem.ForOutput, Path.GetFullPath(directory));
         using PrivateFile keyFile = new(Key);
         using PrivateFile certificateFile = new(Certificate);
         using PrivateFile caFile = new(Ca);
@@ -60,7 +60,7 @@ internal sealed class ClientFiles(string directory) : IDisposable
         Fill(connectionFile, Encoding.UTF8.GetString(connection.ToBytes()), Readable);
 
         // All are synced before the first is renamed, so a running client hardly ever reads a key and a certificate that do not fit.
-        PrivateFile.Commit(keyFile, certificateFile, caFile, connectionFile);
+        DurableFile.Finish(keyFile.Stream, certificateFile.Stream, caFile.Stream, connectionFile.Stream);
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(issued.Certificate);
         return certificate.NotAfter.ToUniversalTime();
     }
@@ -71,12 +71,11 @@ internal sealed class ClientFiles(string directory) : IDisposable
 
     /// <summary>The client that could read the former key must be able to read this one.</summary>
     private UnixFileMode InheritAccess(PrivateFile key) =>
-        OperatingSystem.IsLinux() && Posix.TryCopyOwner(Key, key.Stream.SafeFileHandle) ? File.GetUnixFileMode(Key) : FilePermissions.Private;
+        OperatingSystem.IsLinux() && key.Stream.TryCopyOwner(Key) ? File.GetUnixFileMode(Key) : FilePermissions.Private;
 
     private static void Fill(PrivateFile file, string text, UnixFileMode mode)
     {
         file.Stream.Write(Encoding.UTF8.GetBytes(text));
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(file.Stream.SafeFileHandle, mode);
+        file.Stream.SetMode(mode);
     }
 }

@@ -85,7 +85,7 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
                 findings.Notice("directories", Path.Combine(directory.Root, name), "the data that this member had before it joined again", "Delete it if you need the space.");
             else if (DataFiles.IsOfFounding(name))
                 findings.Notice("directories", Path.Combine(directory.Root, name), "a founding or a restore has not finished", "Leave it. The next start goes on with it.");
-            else if (name is not ("member" or ".touch"))
+            else if (name is not ("member" or ".touch" or LogDirectory.LostAndFound))
                 findings.Notice("directories", Path.Combine(directory.Root, name), Advice.UnknownFile, Advice.MoveFile);
         }
 

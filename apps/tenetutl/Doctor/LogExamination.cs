@@ -62,6 +62,10 @@ internal sealed class LogExamination(IFileSystem files, DataDirectory directory,
             string path = Path.Combine(directory.Wal, name);
             if (name.EndsWith(".wal.broken", StringComparison.Ordinal))
                 findings.Notice(Check, path, "a copy of a segment, made before its incomplete end was removed", "Safe to delete.");
+            else if (name == LogDirectory.LostAndFound)
+                continue;
+            else if (LogDirectory.IsExpected(name))
+                findings.Notice(Check, path, "a log that was set aside, or that is being built or moved", "See what the manual's page on the data directory says of this name.");
             else if (name.EndsWith(".wal", StringComparison.Ordinal) ? WalSegment.Of(files, directory.Wal).All(segment => segment.Path != path) : !name.EndsWith(".tmp", StringComparison.Ordinal))
                 findings.Notice(Check, path, Advice.UnknownFile, Advice.MoveFile);
         }

@@ -31,7 +31,7 @@ internal sealed class SnapshotExamination(IFileSystem files, DataDirectory direc
                 Read(name, path);
             else if (name.EndsWith(".broken", StringComparison.Ordinal))
                 findings.Notice(Check, path, "a snapshot that an earlier start could not read", "Safe to delete.");
-            else if (name.StartsWith("tmp", StringComparison.Ordinal) || name.StartsWith("db.tmp", StringComparison.Ordinal))
+            else if (SnapshotFiles.IsLeftover(name))
                 CheckLeftover(path);
             else if (name != "db")
                 findings.Notice(Check, path, Advice.UnknownFile, Advice.MoveFile);

@@ -45,24 +45,22 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
         string parent = Path.GetDirectoryName(path)!;
         RequireDirectory();
         DurableDirectory.Create(files, parent);
-        Tidy(parent);
+
+        // The archive's own directory may hold other programs' files.
+        if (name.Contains('/', StringComparison.Ordinal))
+            Tidy(parent);
         try
         {
-            using (FileContent file = new(files.Open(path + Writing, FileOpenMode.CreateNew, FileAccess.ReadWrite)))
-            {
-                content(file);
-
-                // The content must be durable before the name.
-                file.Sync();
-            }
-
+            using DurableFile file = new(files, path, draft: path + Writing);
+            using FileContent gentle = new(file.Draft);
+            content(gentle);
             cancellation.ThrowIfCancellationRequested();
-            files.Rename(path + Writing, path);
-            files.SyncDirectory(parent);
+            file.Finish();
         }
-        catch
+        catch (IOException)
         {
-            TryDelete(parent, path + Writing);
+            // The draft may have stayed. Then the next write deletes it.
+            _tidy.TryRemove(parent, out _);
             throw;
         }
     }
@@ -79,11 +77,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
     }
 
     /// <summary>Renames an object within its directory. It keeps its owner, who may be another user than the caller.</summary>
-    internal void Rename(string name, string other)
-    {
-        files.Rename(PathOf(name), PathOf(other));
-        files.SyncDirectory(Path.GetDirectoryName(PathOf(other))!);
-    }
+    internal void Rename(string name, string other) => DurableName.Rename(files, PathOf(name), PathOf(other));
 
     /// <summary>The space for a copy of the database. The reserve is for entries, and for a member on the same volume.</summary>
     internal CopySpace SpaceForCopy() => new(files, directory) { Reserve = CopySpace.WriteReserve };
@@ -140,19 +134,6 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
         }
     }
 
-    private void TryDelete(string parent, string path)
-    {
-        try
-        {
-            files.DeleteFile(path);
-        }
-        catch (IOException)
-        {
-            // The failure before this one is the one to report. The next write deletes the file.
-            _tidy.TryRemove(parent, out _);
-        }
-    }
-
     /// <summary>A file from its beginning to its end, or a new one that grows.</summary>
     private sealed class FileContent(IFile file) : SequentialStream
     {
@@ -163,8 +144,6 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
         public override long Length => file.Length;
 
         public override long Position { get; set; }
-
-        public void Sync() => file.Sync();
 
         public override int Read(Span<byte> buffer)
         {

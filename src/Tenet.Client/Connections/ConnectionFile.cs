@@ -76,7 +76,9 @@ internal sealed record ConnectionFile
         int length;
         try
         {
+#pragma warning disable RS0030 // It only reads.
             using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+#pragma warning restore RS0030
             length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -96,7 +96,9 @@ internal sealed class FileReading
     }
 
     /// <summary>Whoever renews the file must not be hindered.</summary>
+#pragma warning disable RS0030 // It only reads.
     private FileStream Open() => new(_path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+#pragma warning restore RS0030
 
     private string TextOf(Exception failure) => failure switch
     {

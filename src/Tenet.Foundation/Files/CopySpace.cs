@@ -29,7 +29,7 @@ internal sealed class CopySpace(IFileSystem files, string directory)
     public long Reserve { get; set; } = LeastReserve;
 
     /// <summary>The space on the volume of a file.</summary>
-    public static CopySpace Beside(IFileSystem files, string path) => new(files, Path.GetDirectoryName(path) is { Length: > 0 } parent ? parent : ".");
+    public static CopySpace Beside(IFileSystem files, string path) => new(files, DurableName.ParentOf(path));
 
     /// <summary>Null if so many bytes fit. Otherwise both sizes, as a sentence without its subject: "needs ...".</summary>
     public string? Shortage(long bytes)

@@ -18,6 +18,6 @@ public static class DurableDirectory
             return;
         files.CreateDirectory(directory);
         foreach (string path in made)
-            files.SyncDirectory(Path.GetDirectoryName(path) is { Length: > 0 } parent ? parent : ".");
+            files.SyncDirectory(DurableName.ParentOf(path));
     }
 }

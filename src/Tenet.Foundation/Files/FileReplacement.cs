@@ -1,3 +1,5 @@
+#pragma warning disable RS0030 // The caller syncs: it goes on after a failed rename, but not after a failed sync.
+
 namespace Tenet.Foundation.Files;
 
 /// <summary>Replaces a file that is still open and mapped. Windows refuses a rename onto such a file, but lets it be moved.</summary>

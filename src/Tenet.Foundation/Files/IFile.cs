@@ -10,6 +10,9 @@ public interface IFile : IDisposable
     /// <summary>The length in bytes.</summary>
     long Length { get; }
 
+    /// <summary>True if it is known that the file has no name left, and that nobody else has it open. Only then can nobody miss its content.</summary>
+    internal bool IsLastReference => false;
+
     /// <summary>Reads until <paramref name="buffer"/> is full or the file ends.</summary>
     /// <returns>Bytes read; fewer than asked only at the end of the file.</returns>
     int Read(Span<byte> buffer, long offset);

@@ -41,6 +41,12 @@ public interface IFileSystem
     /// <summary>Makes creations, renames and removals in this directory durable.</summary>
     void SyncDirectory(string path);
 
+    /// <summary>True if a file system is mounted on this directory. It can be neither renamed nor deleted.</summary>
+    internal bool IsMountPoint(string directory) => false;
+
+    /// <summary>True if the name is a symbolic link.</summary>
+    internal bool IsLink(string path) => false;
+
     /// <summary>The names in a directory that begin with a prefix, in any order. In a large directory that is cheaper than all names.</summary>
     internal IEnumerable<string> List(string directory, string prefix) => List(directory).Where(name => name.StartsWith(prefix, StringComparison.Ordinal));
 

@@ -1,5 +1,3 @@
-using Microsoft.Win32.SafeHandles;
-
 namespace Tenet.Foundation.Files;
 
 /// <summary>Writing of large files on a disk that also holds a write-ahead log.</summary>
@@ -28,11 +26,11 @@ public static class LargeFiles
     }
 
     /// <summary>As <see cref="WriteEvenly"/>, but it never syncs. Systems other than Linux get a plain write.</summary>
-    internal static void WriteBehind(SafeFileHandle file, string path, ReadOnlySpan<byte> bytes, long offset)
+    internal static void WriteBehind(this IFile file, ReadOnlySpan<byte> bytes, long offset)
     {
-        RandomAccess.Write(file, bytes, offset);
-        if (Completes(StepBytes, offset, bytes.Length))
-            _ = Posix.TryWriteBehind(file, path);
+        file.Write(bytes, offset);
+        if (Completes(StepBytes, offset, bytes.Length) && file is OsFile real)
+            _ = real.TryWriteBehind();
     }
 
     private static bool Completes(long step, long offset, int length) => offset / step != (offset + length) / step;

@@ -8,6 +8,10 @@ internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess acce
 
     public long Length => RandomAccess.GetLength(handle);
 
+    public SafeFileHandle Handle => handle;
+
+    bool IFile.IsLastReference => OperatingSystem.IsLinux() && Posix.HasNoName(handle) && Posix.IsOpenOnlyHere(handle);
+
     public int Read(Span<byte> buffer, long offset)
     {
         int total = 0;

@@ -1,17 +1,25 @@
 using System.IO.Enumeration;
 
+#pragma warning disable RS0030 // The one place that makes and renames files and directories.
+
 namespace Tenet.Foundation.Files;
 
 /// <summary>The file system of the machine.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OsFileSystem : IFileSystem
 {
-    /// <summary>The one instance; it holds no state.</summary>
-    public static OsFileSystem Instance { get; } = new();
+    private readonly bool _requiresDirectorySync;
 
-    private OsFileSystem()
-    {
-    }
+    private OsFileSystem(bool requiresDirectorySync) => _requiresDirectorySync = requiresDirectorySync;
+
+    /// <summary>The instance for data; it holds no state.</summary>
+    public static OsFileSystem Instance { get; } = new(requiresDirectorySync: true);
+
+    /// <summary>
+    /// For a command's output and for files that can be made again. They may go where no directory can be synced: to some network and FUSE file systems, or
+    /// into a directory that may be written but not read. A sync that is tried and fails is an error here too.
+    /// </summary>
+    internal static OsFileSystem ForOutput { get; } = new(requiresDirectorySync: false);
 
     /// <inheritdoc/>
     public IFile Open(string path, FileOpenMode mode, FileAccess access, UnixFileMode permissions = FilePermissions.Private)
@@ -38,6 +46,16 @@ public sealed class OsFileSystem : IFileSystem
         FileStream stream = new(path, options);
         return new OsFile(stream.SafeFileHandle, path, access);
     }
+
+    bool IFileSystem.IsMountPoint(string directory)
+    {
+        string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        if (!Directory.Exists(full))
+            return false;
+        return (OperatingSystem.IsLinux() ? Posix.IsMountRoot(full) : null) ?? Directory.GetLogicalDrives().Contains(full);
+    }
+
+    bool IFileSystem.IsLink(string path) => new FileInfo(Path.TrimEndingDirectorySeparator(path)).LinkTarget is not null;
 
     IEnumerable<string> IFileSystem.List(string directory, string prefix) =>
         new FileSystemEnumerable<string>(directory, static (ref FileSystemEntry entry) => entry.FileName.ToString(), new EnumerationOptions { AttributesToSkip = 0, IgnoreInaccessible = false })
@@ -117,5 +135,5 @@ public sealed class OsFileSystem : IFileSystem
     }
 
     /// <inheritdoc/>
-    public void SyncDirectory(string path) => Posix.SyncDirectory(path);
+    public void SyncDirectory(string path) => Posix.SyncDirectory(path, _requiresDirectorySync);
 }

@@ -5,7 +5,7 @@ namespace Tenet.Foundation.Files;
 
 /// <summary>
 /// System calls that .NET does not offer: fdatasync, directory sync, both kinds of locks, preallocation, read-only mappings beyond the end
-/// of a file, memory locks, thread priorities, the type of a file.
+/// of a file, memory locks, thread priorities, the type and the links of a file, leases.
 /// </summary>
 internal static unsafe partial class Posix
 {
@@ -19,6 +19,8 @@ internal static unsafe partial class Posix
     private const int NoSpaceError = 28;
     private const int ReadOnlySystemError = 30;
     private const int NoSuchCallError = 38;
+    private const int NotSupportedOnLinuxError = 95;
+    private const int NotSupportedOnMacError = 45;
     private const int OpenReadOnly = 0;
     private const int OpenWriteOnly = 1;
     private const int OpenReadWrite = 2;
@@ -35,7 +37,16 @@ internal static unsafe partial class Posix
     private const int MapShared = 1;
     private const int ProcessPriority = 0;
     private const int OfdSetLock = 37;
+    private const int SetSignal = 10;
+    private const int SetLease = 1024;
+    private const int UrgentSignal = 23;
     private const int CurrentDirectory = -100;
+    private const int EmptyPath = 0x1000;
+    private const uint StatxLinks = 4;
+    private const int StatxLinksOffset = 16;
+    private const int StatxAttributesOffset = 8;
+    private const int StatxKnownAttributesOffset = 56;
+    private const ulong MountRootAttribute = 0x2000;
     private const uint StatxType = 1;
     private const uint StatxOwners = 0x18;
     private const int StatxUserOffset = 20;
@@ -48,6 +59,7 @@ internal static unsafe partial class Posix
     private const uint WaitBeforeAndWrite = 3;
     private const short ReadLock = 0;
     private const short WriteLock = 1;
+    private const short NoLock = 2;
 
     /// <summary>
     /// Opens a file without a lock (Linux). FileStream would always take a shared flock: it fails on a database that etcd has open, and
@@ -111,18 +123,22 @@ internal static unsafe partial class Posix
         return true;
     }
 
-    public static void SyncDirectory(string path)
+    /// <param name="path">The directory.</param>
+    /// <param name="isRequired">False to do nothing where this process may not read the directory, or its file system has no such operation.</param>
+    public static void SyncDirectory(string path, bool isRequired)
     {
         // Windows has no such operation: its file systems order directory changes themselves.
         if (OperatingSystem.IsWindows())
             return;
 
         int descriptor = OperatingSystem.IsLinux() ? open(path, OpenReadOnly | OpenCloseOnExec, 0) : open(path, OpenReadOnly);
+        if (descriptor < 0 && !isRequired && Marshal.GetLastPInvokeError() is AccessError or NotPermittedError)
+            return;
         if (descriptor < 0)
             throw Error("open directory", path);
         try
         {
-            while (fsync(descriptor) != 0)
+            while (fsync(descriptor) != 0 && (isRequired || !IsUnsupported()))
                 ThrowUnlessInterrupted("fsync directory", path);
         }
         finally
@@ -194,6 +210,38 @@ internal static unsafe partial class Posix
     /// </summary>
     public static void SetNiceness(int niceness) => _ = setpriority(ProcessPriority, 0, niceness);
 
+    /// <summary>True if an open file's link count is 0 (Linux). False also if that cannot be told.</summary>
+    public static bool HasNoName(SafeFileHandle file)
+    {
+        byte* status = stackalloc byte[StatxBytes];
+        return statx(file, "", EmptyPath, StatxLinks, status) == 0 && (*(uint*)status & StatxLinks) != 0 && *(uint*)(status + StatxLinksOffset) == 0;
+    }
+
+    /// <summary>True if the file is not open a second time, in any process (Linux). Only then does the kernel grant a write lease. False also if that cannot be told.</summary>
+    public static bool IsOpenOnlyHere(SafeFileHandle file)
+    {
+        // An open during the lease sends a signal. The default one would end the process, and SIGURG is ignored.
+        if (fcntl(file, SetSignal, UrgentSignal) != 0 || fcntl(file, SetLease, WriteLock) != 0)
+            return false;
+        _ = fcntl(file, SetLease, NoLock);
+        return true;
+    }
+
+    /// <summary>True if a file system is mounted at the path; null if the kernel does not say, as Linux before 5.8.</summary>
+    public static bool? IsMountRoot(string path)
+    {
+        byte* status = stackalloc byte[StatxBytes];
+        if (statx(CurrentDirectory, path, 0, StatxType, status) != 0 || (*(ulong*)(status + StatxKnownAttributesOffset) & MountRootAttribute) == 0)
+            return null;
+        return (*(ulong*)(status + StatxAttributesOffset) & MountRootAttribute) != 0;
+    }
+
+    private static bool IsUnsupported()
+    {
+        int error = Marshal.GetLastPInvokeError();
+        return error == InvalidError || (OperatingSystem.IsLinux() ? error is NotSupportedOnLinuxError or NoSuchCallError : error == NotSupportedOnMacError);
+    }
+
     private static bool IsHeldByAnother()
     {
         int error = Marshal.GetLastPInvokeError();
@@ -261,6 +309,12 @@ internal static unsafe partial class Posix
     // Unlike stat, it has one layout on every architecture.
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int statx(int directory, string path, int flags, uint mask, byte* status);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statx(SafeFileHandle file, string path, int flags, uint mask, byte* status);
+
+    [LibraryImport("libc")]
+    private static partial int fcntl(SafeFileHandle file, int command, nint argument);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int close(int descriptor);

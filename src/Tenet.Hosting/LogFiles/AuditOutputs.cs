@@ -100,7 +100,9 @@ internal static class AuditOutputs
     {
         try
         {
+#pragma warning disable RS0030 // It only reads.
             using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+#pragma warning restore RS0030
             file.Seek(-1, SeekOrigin.End);
             return file.ReadByte() == '\n';
         }

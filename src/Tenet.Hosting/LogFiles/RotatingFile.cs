@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.IO.Compression;
+using Tenet.Foundation.Files;
 
 namespace Tenet.Hosting.LogFiles;
 
@@ -32,7 +33,9 @@ internal sealed class RotatingFile : Stream
         _stem = Path.GetFileNameWithoutExtension(_path) + "-";
         _rotation = rotation;
         _time = time;
+#pragma warning disable RS0030 // Programs that collect logs must get through it, and no line is synced.
         Directory.CreateDirectory(_directory);
+#pragma warning restore RS0030
         _file = Open();
     }
 
@@ -87,15 +90,15 @@ internal sealed class RotatingFile : Stream
         base.Dispose(disposing);
     }
 
-    private FileStream Open() => OpenOwn(_path, FileMode.Append);
-
-    /// <summary>Opens a file that only its owner can read, because it may contain keys and addresses.</summary>
-    private static FileStream OpenOwn(string path, FileMode mode)
+    /// <summary>Opens the file so that only its owner can read it, because it may contain keys and addresses.</summary>
+    private FileStream Open()
     {
-        FileStreamOptions options = new() { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0 };
+        FileStreamOptions options = new() { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return new FileStream(path, options);
+#pragma warning disable RS0030 // A log grows under its name, and may be a pipe.
+        return new FileStream(_path, options);
+#pragma warning restore RS0030
     }
 
     private void Rotate()
@@ -107,7 +110,7 @@ internal sealed class RotatingFile : Stream
         {
             // The time may be the same as before, or earlier. Existing files are never replaced.
             if (!File.Exists(old))
-                File.Move(_path, old);
+                DurableName.Rename(OsFileSystem.ForOutput, _path, old);
         }
         finally
         {
@@ -165,9 +168,13 @@ internal sealed class RotatingFile : Stream
     {
         foreach ((string path, _) in Backups().Where(backup => !backup.Path.EndsWith(Packed, StringComparison.Ordinal)).ToList())
         {
+            using DurableFile file = new(OsFileSystem.ForOutput, path + Packed);
             using (FileStream plain = File.OpenRead(path))
-            using (GZipStream packed = new(OpenOwn(path + Packed, FileMode.Create), CompressionLevel.Optimal))
+            using (GZipStream packed = new(file, CompressionLevel.Optimal, leaveOpen: true))
                 plain.CopyTo(packed);
+
+            // The lines must be durable in the new file before the old one goes.
+            file.Finish();
             File.Delete(path);
         }
     }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Tenet.Client.Embedding;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
 
@@ -93,7 +94,7 @@ internal sealed class EarlyServer(IHostApplicationBuilder builder, string key) :
             return "none of the endpoints is its own; to read from it, pass builder.GetTenetServer().CreateClient()";
 
         // To found a cluster cannot be undone.
-        bool foundsAlone = IsAlone(options) && !Directory.Exists(options.Member.EffectiveWalDirectory);
+        bool foundsAlone = IsAlone(options) && !MemberFiles.HasLog(OsFileSystem.Instance, options.Member);
         if (foundsAlone && !endpoints.All(endpoint => OwnEndpoints.AreAmong([endpoint], options)))
             return "the endpoints name other members, but its InitialCluster does not";
         _server ??= Create(reading);

@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Foundation.Files;
 using Tenet.Offline.Snapshots;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
@@ -13,7 +14,7 @@ internal static class CopiedData
     /// <summary>Drops the origin, and replaces the original's record. The database is written anew, because its free pages have the sealed secrets too.</summary>
     public static void Detach(ClusterRecord record, MemberOptions restored, MemberEnvironment environment)
     {
-        WholeFile.Delete(environment.Files, Path.Combine(restored.MemberDirectory, TimelineOrigin.FileName));
+        DurableName.Delete(environment.Files, Path.Combine(restored.MemberDirectory, TimelineOrigin.FileName));
         using (Backend backend = Backend.Open(environment.Files, restored.BackendPath, new BackendOptions()))
         {
             new ClusterRecordStore(backend).TryApply(ClusterRecordStore.RequestFor(new RecordChange { BasedOn = ulong.MaxValue, Record = record }));

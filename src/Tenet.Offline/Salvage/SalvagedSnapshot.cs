@@ -53,8 +53,7 @@ internal sealed class SalvagedSnapshot(IFileSystem files, Doubts doubts, Salvage
         new SnapshotStatusReader(files, TimeSpan.Zero).Read(draft);
         if (_password is not null)
             WholeFile.Write(files, Path.GetFullPath(options.PasswordPath), Encoding.ASCII.GetBytes(_password + "\n"));
-        files.Rename(draft, Path.GetFullPath(options.Output));
-        files.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(options.Output))!);
+        DurableName.Rename(files, draft, Path.GetFullPath(options.Output));
     }
 
     private static void Change(Backend backend, MvccStore store, IEnumerable<byte[]> keys, Action<MvccWrite, byte[]> change)

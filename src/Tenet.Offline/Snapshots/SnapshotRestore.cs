@@ -18,9 +18,9 @@ namespace Tenet.Offline.Snapshots;
 
 /// <summary>Creates the directories of a new cluster's member from a snapshot file (docs/spec/storage.md, 7.3).</summary>
 /// <remarks>
-/// Everything is created and synced under temporary names that members ignore. The last step renames the <c>member</c> directory; a log
-/// outside of it is renamed just before. After a crash there is either a complete member or none, and the next restore deletes the rest. (A
-/// renamed log without <c>member</c> is refused at start, because the log refers to a missing snapshot.)
+/// Everything is created and synced under temporary names that members ignore. The last step puts <c>member</c> in place; a log in a
+/// directory of its own gets there just before. After a crash there is either a complete member or none, and the next restore deletes the rest.
+/// (A log without <c>member</c> is refused at start, because it refers to a missing snapshot.)
 /// </remarks>
 internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine progress)
 {
@@ -29,7 +29,6 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
 
     private const string NoChecksum = "the snapshot has no checksum: it is incomplete, or not from 'snapshot save'. 'tenetutl snapshot salvage' makes a snapshot of a member's own database";
     private const string WrongChecksum = "the snapshot is damaged: its checksum is wrong. Use another one. If there is none, 'tenetutl snapshot salvage' saves what can be read";
-    private const string Building = ".restoring";
     private const int ChecksumBytes = Sha256.Bytes;
     private const int SectorBytes = 512;
     private const ulong Term = 1;
@@ -49,22 +48,23 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
             new("initial-memory-map-size", options.InitialMapBytes),
         ];
         log.Info("restoring snapshot", places);
-        bool walIsWithin = options.WalDirectory.Length == 0;
-        string member = target.Member + Building;
-        string wal = walIsWithin ? Path.Combine(member, "wal") : target.Wal.TrimEnd('/') + Building;
+        MemberFiles place = PlaceOf(files, target, options.WalDirectory);
+        string member = Path.Combine(target.Root, DataFiles.Restoring);
+        LogDirectory? separate = place.SeparateLog;
+        LogDirectory wal = separate?.Inner(LogDirectory.Restoring) ?? new(files, Path.Combine(member, MemberFiles.Log));
         try
         {
             Build(options, map, member, wal);
-            if (IsUnused(files, target))
-                files.DeleteDirectory(target.Member);
-            if (!walIsWithin)
-                PutInPlace(wal, target.Wal);
-            PutInPlace(member, target.Member);
+
+            // A member may have started there meanwhile.
+            RequireEmpty(files, target, options.WalDirectory);
+            separate?.Take(wal);
+            place.ReplaceBy(member);
         }
         catch
         {
             files.DeleteDirectory(member);
-            files.DeleteDirectory(wal);
+            wal.Delete();
             throw;
         }
 
@@ -96,30 +96,41 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     public static void RequireEmpty(IFileSystem files, DataDirectory target, string walDirectory)
     {
         bool isThere = files.DirectoryExists(target.Root) || files.FileExists(target.Root);
-        if (isThere && (!files.DirectoryExists(target.Root) || !files.List(target.Root).All(name => IsLeftover(name) || (name == "member" && IsUnused(files, target)))))
+        if (isThere && (!files.DirectoryExists(target.Root) || !files.List(target.Root).All(name => IsLeftover(name) || (name == "member" && IsUnused(files, target, walDirectory)))))
             throw new OfflineException($"data-dir \"{target.Root}\" not empty or could not be read");
-        if (walDirectory.Length > 0 && (files.DirectoryExists(walDirectory) || files.FileExists(walDirectory)))
-            throw new OfflineException($"wal-dir \"{walDirectory}\" exists");
+
+        // etcdutl refuses every directory that exists, and so every mount point.
+        LogDirectory wal = new(files, target.Wal);
+        wal.Recover();
+        if (wal.HasLog || files.FileExists(target.Wal))
+            throw new OfflineException($"wal-dir \"{target.Wal}\" exists");
     }
 
+    private static MemberFiles PlaceOf(IFileSystem files, DataDirectory target, string walDirectory) => new(files, target.Member, walDirectory.Length > 0 ? walDirectory : null);
+
     /// <summary>What an interrupted restore, a planned start, a healing or a salvage leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
-    private static bool IsLeftover(string name) => name is "member" + Building || name.StartsWith(SourceDatabase, StringComparison.Ordinal) || DataFiles.IsOfFounding(name)
-        || name.StartsWith(DataFiles.DamageReport, StringComparison.Ordinal) || name.StartsWith(DataFiles.DamagedPrefix, StringComparison.Ordinal)
-        || name.StartsWith(DataFiles.SalvagedPrefix, StringComparison.Ordinal);
+    private static bool IsLeftover(string name) => name == LogDirectory.LostAndFound || DataFiles.IsExpected(name) || (DataFiles.IsOwn(name) && name != DataFiles.NextMember);
 
-    /// <summary>True if <c>member</c> has only the empty directory that a start makes before it waits for its disk.</summary>
-    private static bool IsUnused(IFileSystem files, DataDirectory target) =>
-        files.DirectoryExists(target.Snapshots) && files.List(target.Member) is [_] && files.List(target.Snapshots) is [];
+    /// <summary>True if <c>member</c> has only the empty directory that a start makes before it waits for its disk, and a place for the log that has none.</summary>
+    private static bool IsUnused(IFileSystem files, DataDirectory target, string walDirectory)
+    {
+        if (!files.DirectoryExists(target.Member) || files.IsMountPoint(target.Member) || files.IsLink(target.Member))
+            return false;
+        bool keepsLog = PlaceOf(files, target, walDirectory).IsPinned && !WriteAheadLog.Exists(files, target.Wal);
+        bool hasEmptySnapshots = files.DirectoryExists(target.Snapshots) && files.List(target.Snapshots) is [];
+        IReadOnlyList<string> names = files.List(target.Member);
+        return names.Count > 0 && names.All(name => (name == MemberFiles.Snapshots && hasEmptySnapshots) || (name == MemberFiles.Log && keepsLog));
+    }
 
-    private void Build(RestoreOptions options, InitialMap map, string member, string wal)
+    private void Build(RestoreOptions options, InitialMap map, string member, LogDirectory wal)
     {
         files.DeleteDirectory(member);
-        files.DeleteDirectory(wal);
+        wal.Delete();
         string snapshots = Path.Combine(member, "snap");
         DurableDirectory.Create(files, snapshots);
         string database = Path.Combine(snapshots, "db");
         if (options.Snapshot == Path.Combine(Path.GetFullPath(options.DataDirectory), SourceDatabase))
-            files.Rename(options.Snapshot, database);
+            DurableName.Rename(files, options.Snapshot, database);
         else
             CopyWithLog(options, database);
         ulong lastIndex = (ulong)map.Members.Count;
@@ -130,17 +141,9 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         ConfState confState = new([.. map.Members.Select(static founder => founder.Id)]);
         ClusterView cluster = new(map.Members, [], null, DowngradeInfo.None);
         new SnapshotFiles(files, snapshots, log).Save(new Snapshot(lastIndex, Term, confState, V2StoreDocument.Write(cluster)));
-        WriteLog(map, wal, new WalSnapshot(lastIndex, Term, confState), options.SegmentBytes);
+        WriteLog(map, wal.Path, new WalSnapshot(lastIndex, Term, confState), options.SegmentBytes);
         if (options.Origin is { } origin)
-            WriteOrigin(origin, member);
-        files.SyncDirectory(member);
-    }
-
-    private void WriteOrigin(TimelineOrigin origin, string member)
-    {
-        using IFile file = files.Open(Path.Combine(member, TimelineOrigin.FileName), FileOpenMode.CreateNew, FileAccess.ReadWrite);
-        file.Write(origin.ToJson(), 0);
-        file.Sync();
+            WholeFile.Write(files, Path.Combine(member, TimelineOrigin.FileName), origin.ToJson());
     }
 
     /// <summary>True for the file of <c>snapshot save</c>, and false for a member's own database.</summary>
@@ -203,8 +206,6 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
 
     private void WriteLog(InitialMap map, string directory, WalSnapshot snapshot, long segmentBytes)
     {
-        if (Path.GetDirectoryName(directory) is { Length: > 0 } parent)
-            DurableDirectory.Create(files, parent);
         byte[] metadata = new Metadata { NodeID = map.Self.Id, ClusterID = map.ClusterId }.ToByteArray();
         using WriteAheadLog wal = WriteAheadLog.Create(files, directory, metadata, new WalOptions { Log = log, SegmentBytes = segmentBytes });
         List<Entry> entries = new();
@@ -216,12 +217,6 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
 
         wal.Save(new HardState(Term, map.Members[0].Id, snapshot.Index), entries);
         wal.SaveSnapshot(snapshot);
-    }
-
-    private void PutInPlace(string built, string target)
-    {
-        files.Rename(built, target);
-        files.SyncDirectory(Path.GetDirectoryName(target.TrimEnd('/')) is { Length: > 0 } parent ? parent : ".");
     }
 
     private static string Text(byte[] bytes) => $"[{string.Join(' ', bytes)}]";

@@ -12,6 +12,7 @@ using Tenet.Server.Startup;
 using Tenet.State.Alarms;
 using Tenet.State.Backends;
 using Tenet.State.Members;
+using Tenet.Wal;
 
 namespace Tenet.Offline.Standbys;
 
@@ -24,16 +25,22 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
     private const int TokenBytes = 16;
 
     private readonly IFileSystem _files = environment.Files;
+    private readonly MemberFiles _member = new(environment.Files, options);
 
     /// <summary>Has the directories in which the new data is built.</summary>
     public MemberOptions Staged { get; } = options with
     {
         DataDirectory = Path.GetFullPath(Path.Combine(options.DataDirectory, DataFiles.Staging)),
-        WalDirectory = options.WalDirectory is { } log ? log.TrimEnd('/') + ".staging" : null,
+        WalDirectory = new MemberFiles(environment.Files, options).SeparateLog?.Inner(LogDirectory.Staging).Path,
     };
 
     /// <summary>True if the standby's data is set aside, and the new data is not in its place yet.</summary>
     public bool IsHalfDone => !_files.FileExists(options.BackendPath) && StandbyNote.Read(_files, Staged.MemberDirectory) is not null;
+
+    private string Removed => Path.Combine(options.DataDirectory, DataFiles.Removed);
+
+    /// <summary>Where a log is built that does not move with <c>member</c>. Older releases have built it beside its directory.</summary>
+    private LogDirectory[] StagedLogs => _member.SeparateLog is { } log ? [log.Inner(LogDirectory.Staging), new(_files, log.Path + ".staging")] : [];
 
     /// <summary>What the data in a directory was restored from; null if it was not.</summary>
     public TimelineOrigin? OriginIn(string directory)
@@ -61,7 +68,8 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
     {
         if (IsHalfDone)
             return;
-        _files.DeleteDirectory(Staged.EffectiveWalDirectory);
+        foreach (LogDirectory log in StagedLogs)
+            log.Delete();
         _files.DeleteDirectory(Staged.DataDirectory);
     }
 
@@ -91,19 +99,34 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
         note.Write(_files, Staged.MemberDirectory);
     }
 
-    public void SetAside() => Replace(options.MemberDirectory, Path.Combine(options.DataDirectory, DataFiles.Removed));
-
-    public void PutInPlace()
+    /// <summary>One renaming decides. If <c>member</c> has to stay, it is that of the database.</summary>
+    public void SetAside()
     {
-        if (options.WalDirectory?.TrimEnd('/') is { } log && _files.DirectoryExists(Staged.EffectiveWalDirectory))
+        _files.DeleteDirectory(Removed);
+        if (!_member.IsPinned)
         {
-            if (_files.DirectoryExists(log))
-                Replace(log, log + ".removed");
-            Replace(Staged.EffectiveWalDirectory, log);
+            _member.SetAside(Removed);
+            return;
         }
 
-        Replace(Staged.MemberDirectory, options.MemberDirectory);
-        _files.DeleteDirectory(Staged.DataDirectory);
+        DurableDirectory.Create(_files, Removed);
+        DurableName.Rename(_files, options.SnapshotDirectory, Path.Combine(Removed, MemberFiles.Snapshots));
+    }
+
+    /// <summary>It can be repeated after a crash. The new log is one segment, so all that is in its place belongs to the standby until it has moved.</summary>
+    public void PutInPlace()
+    {
+        if (_member.SeparateLog is { } log && StagedLogs.FirstOrDefault(static staged => staged.HasLog) is { } next)
+        {
+            if (_member.IsPinned)
+                _member.SetAside(Removed, staying: MemberFiles.Snapshots);
+            log.SetAside(LogDirectory.Removed);
+            DurableDirectory.Create(_files, log.Path);
+            log.Take(next);
+        }
+
+        _member.ReplaceBy(Staged.MemberDirectory);
+        Discard();
     }
 
     private IFile? TryLock()
@@ -138,6 +161,4 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
         if (new AlarmStore(copy).All.Contains(new Alarm(id, Protocol.Etcdserverpb.AlarmType.Corrupt)))
             throw new IOException("the cluster has found the data of this standby corrupt. Restore the cluster from its backup");
     }
-
-    private void Replace(string from, string to) => new FoundingFiles(options, environment).Replace(from, to);
 }

@@ -1,5 +1,6 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
+using Tenet.Wal;
 
 namespace Tenet.Server.Startup;
 
@@ -8,7 +9,7 @@ internal static class DataDirectory
 {
     private const string Probe = ".touch";
 
-    /// <summary>Creates missing directories and checks that they are writable.</summary>
+    /// <summary>Creates missing directories, checks that they are writable, and puts a log together that a crash has left in two places.</summary>
     /// <exception cref="MemberStartException">They are not writable, or the directory is not a member's data directory.</exception>
     public static void Prepare(MemberOptions options, MemberEnvironment environment)
     {
@@ -17,12 +18,12 @@ internal static class DataDirectory
             DurableDirectory.Create(environment.Files, options.DataDirectory);
             CheckContent(options, environment);
             DurableDirectory.Create(environment.Files, options.SnapshotDirectory);
-            if (Path.GetDirectoryName(options.EffectiveWalDirectory) is { Length: > 0 } walParent)
-                DurableDirectory.Create(environment.Files, walParent);
+            DurableDirectory.Create(environment.Files, DurableName.ParentOf(options.EffectiveWalDirectory));
             ProbeWritable(environment.Files, options.DataDirectory);
             ProbeWritable(environment.Files, options.SnapshotDirectory);
             if (environment.Files.DirectoryExists(options.EffectiveWalDirectory))
                 ProbeWritable(environment.Files, options.EffectiveWalDirectory);
+            new LogDirectory(environment.Files, options.EffectiveWalDirectory).Recover();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -38,7 +39,7 @@ internal static class DataDirectory
         {
             isMember |= name == "member";
             isProxy |= name == "proxy";
-            if (name is not ("member" or "proxy" or Probe) && !DataFiles.IsExpected(name))
+            if (name is not ("member" or "proxy" or Probe or LogDirectory.LostAndFound) && !DataFiles.IsExpected(name))
             {
                 environment.Log.Warn(
                     "found invalid file under data directory",
@@ -56,7 +57,7 @@ internal static class DataDirectory
     private static void ProbeWritable(IFileSystem files, string directory)
     {
         string path = Path.Combine(directory, Probe);
-        files.Open(path, FileOpenMode.Truncate, FileAccess.ReadWrite).Dispose();
+        files.Open(path, FileOpenMode.OpenOrCreate, FileAccess.ReadWrite).Dispose();
         files.DeleteFile(path);
     }
 }

@@ -250,8 +250,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         }
 
         backend.Dispose();
-        environment.Files.Rename(received, options.BackendPath);
-        environment.Files.SyncDirectory(options.SnapshotDirectory);
+        DurableName.Rename(environment.Files, received, options.BackendPath);
         Backend taken = OpenBackend();
         if (taken.ConsistentIndex >= index)
             return taken;

@@ -278,7 +278,7 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     /// <summary>What keeps the member from getting new data. It is checked before anything is removed.</summary>
     private StartStep.Halt? Obstacle()
     {
-        if (_copies.LimitAdvice() is { } limit)
+        if ((_copies.LimitAdvice() ?? _copies.PlaceAdvice()) is { } limit)
             return new StartStep.Halt(HealingState.NeedsOperator, limit, IsFinal: true);
         long bytes = _facts.Peers!.Standings.Max(static peer => peer.DatabaseBytes);
         return _copies.SpaceAdvice(bytes > 0 ? bytes : _copies.DatabaseBytes(), logSegments: 2) is { } space ? new StartStep.Halt(HealingState.NeedsOperator, space) : null;

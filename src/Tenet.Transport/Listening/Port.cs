@@ -142,6 +142,10 @@ public sealed class Port
         string path = endPoint.ToString()!;
         if (!File.Exists(path))
             return;
+
+        // A socket has no content. This is somebody's file.
+        if (new FileInfo(path) is { LinkTarget: null, Length: > 0 })
+            throw Taken(address, null);
         using Socket probe = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
 
@@ -13,7 +15,6 @@ namespace Tenet.Transport.Tls;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class SelfSignedPair
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const int SerialBytes = 16;
 
     /// <summary>Loads or generates the certificate.</summary>
@@ -34,7 +35,7 @@ public static class SelfSignedPair
         string keyFile = Path.GetFullPath(Path.Combine(directory, "key.pem"));
         try
         {
-            if (!File.Exists(certFile) || !File.Exists(keyFile))
+            if (IsMissing(certFile) || IsMissing(keyFile))
                 Make(directory, certFile, keyFile, hosts, years, log);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
@@ -47,7 +48,8 @@ public static class SelfSignedPair
 
     private static void Make(string directory, string certFile, string keyFile, IEnumerable<string> hosts, ulong years, ILog log)
     {
-        CreateDirectory(directory);
+        OsFileSystem files = OsFileSystem.ForOutput;
+        DurableDirectory.Create(files, directory);
         DateTimeOffset from = DateTimeOffset.UtcNow;
         DateTimeOffset until = from.AddDays(Math.Min(years, 7000) * 365d);
         log.Warn("automatically generate certificates", new LogField("certificate-validity-bound-not-after", until.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture)));
@@ -62,23 +64,19 @@ public static class SelfSignedPair
         serial[0] = (byte)((serial[0] & 0x7F) | 0x40);
         using X509Certificate2 certificate = request.Create(request.SubjectName, X509SignatureGenerator.CreateForECDsa(key), from, until, serial);
 
-        File.WriteAllText(certFile, certificate.ExportCertificatePem() + "\n");
+        // A crash between the two renamings must not leave a new file beside an old one.
+        DurableName.Delete(files, keyFile);
+        using DurableFile newCertificate = new(files, certFile, permissions: FilePermissions.Shared);
+        using DurableFile newKey = new(files, keyFile);
+        newCertificate.Write(Encoding.ASCII.GetBytes(certificate.ExportCertificatePem() + "\n"));
+        newKey.Write(Encoding.ASCII.GetBytes(key.ExportECPrivateKeyPem() + "\n"));
+        DurableFile.Finish(newCertificate, newKey);
         log.Info("created cert file", new LogField("path", certFile));
-        FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = OwnerOnly;
-        using (StreamWriter text = new(keyFile, options))
-            text.WriteLine(key.ExportECPrivateKeyPem());
         log.Info("created key file", new LogField("path", keyFile));
     }
 
-    private static void CreateDirectory(string path)
-    {
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(path);
-        else
-            Directory.CreateDirectory(path, OwnerOnly | UnixFileMode.UserExecute);
-    }
+    /// <summary>etcd and older releases do not sync these files, so a power cut may have left them empty.</summary>
+    private static bool IsMissing(string path) => new FileInfo(path) is { Exists: false } or { Length: 0 };
 
     private static void AddNames(CertificateRequest request, IEnumerable<string> hosts)
     {

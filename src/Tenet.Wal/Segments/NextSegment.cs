@@ -19,10 +19,14 @@ internal sealed class NextSegment(IFileSystem files, string directory, long byte
 
     public bool IsReady => Volatile.Read(ref _file) is not null;
 
+    public static bool IsName(string name) => name is "0.tmp" or "1.tmp";
+
+    public static string PathOf(string directory, int number) => $"{directory}/{number % 2}.tmp";
+
     /// <summary>Frees the space that a crash has left reserved. Called before the first use.</summary>
     public void RemoveLeftovers()
     {
-        foreach (string path in new[] { PathOf(0), PathOf(1) }.Where(files.FileExists))
+        foreach (string path in new[] { PathOf(directory, 0), PathOf(directory, 1) }.Where(files.FileExists))
             files.DeleteFile(path);
     }
 
@@ -47,6 +51,13 @@ internal sealed class NextSegment(IFileSystem files, string directory, long byte
         }
     }
 
+    /// <summary>Creates the file of a new log's first segment, so that the one after it is <c>0.tmp</c>, as in etcd. The caller renames it.</summary>
+    public IFile TakeFirst()
+    {
+        _made = 1;
+        return Take();
+    }
+
     public void Dispose()
     {
         lock (_gate)
@@ -60,15 +71,13 @@ internal sealed class NextSegment(IFileSystem files, string directory, long byte
         }
     }
 
-    private string PathOf(int number) => $"{directory}/{number % 2}.tmp";
-
     private IFile Make()
     {
-        IFile file = SegmentDirectory.OpenLocked(files, PathOf(_made), FileOpenMode.OpenOrCreate);
+        // A leftover may contain records, which must not follow new ones. It may also have another name, so it is not emptied.
+        files.DeleteFile(PathOf(directory, _made));
+        IFile file = SegmentDirectory.OpenLocked(files, PathOf(directory, _made), FileOpenMode.CreateNew);
         try
         {
-            // After a crash the file may contain records, which must not follow new ones.
-            file.SetLength(0);
             file.Preallocate(bytes);
             _made++;
             return file;

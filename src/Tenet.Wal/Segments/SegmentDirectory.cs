@@ -16,7 +16,7 @@ internal static class SegmentDirectory
         {
             if (SegmentName.TryParse(name, out SegmentName? segment))
                 names.Add(segment.Value);
-            else if (!name.EndsWith(".tmp", StringComparison.Ordinal))
+            else if (!name.EndsWith(".tmp", StringComparison.Ordinal) && !LogDirectory.IsExpected(name))
                 log.Warn("ignored file in WAL directory", new LogField("path", name));
         }
 

@@ -14,7 +14,6 @@ namespace Tenet.Wal;
 public sealed class ReceivedDatabase : IDisposable
 {
     private readonly IFileSystem _files;
-    private readonly string _directory;
     private readonly string _temporary;
     private readonly string _path;
     private readonly IFile _file;
@@ -23,7 +22,6 @@ public sealed class ReceivedDatabase : IDisposable
     internal ReceivedDatabase(IFileSystem files, string directory, string path)
     {
         _files = files;
-        _directory = directory;
         _path = path;
         _temporary = FreeName(files, directory);
         _file = files.Open(_temporary, FileOpenMode.CreateNew, FileAccess.ReadWrite);
@@ -58,13 +56,12 @@ public sealed class ReceivedDatabase : IDisposable
     {
         ObjectDisposedException.ThrowIf(_ended, this);
         _file.Sync();
-        if (_files.FileExists(_path))
-            _files.DeleteFile(_temporary);
-        else
-            _files.Rename(_temporary, _path);
 
         // Raft receives the snapshot next, and a member that has recorded it cannot start without this file.
-        _files.SyncDirectory(_directory);
+        if (_files.FileExists(_path))
+            DurableName.Delete(_files, _temporary);
+        else
+            DurableName.Rename(_files, _temporary, _path);
         _ended = true;
         _file.Dispose();
     }

@@ -33,24 +33,15 @@ public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log
         long startedAt = Stopwatch.GetTimestamp();
         byte[] bytes = Encode(snapshot);
         TimeSpan encode = Stopwatch.GetElapsedTime(startedAt);
-        TimeSpan sync;
-        try
-        {
-            using IFile file = files.Open(path, FileOpenMode.Truncate, FileAccess.ReadWrite, FilePermissions.Shared);
-            file.Write(bytes, 0);
-            startedAt = Stopwatch.GetTimestamp();
-            file.Sync();
-            sync = Stopwatch.GetElapsedTime(startedAt);
-        }
-        catch
-        {
-            files.DeleteFile(path);
-            throw;
-        }
+
+        // Every start removes such a draft, etcd's too. The number of a received database has no leading zero.
+        using DurableFile file = new(files, path, draft: $"{directory}/tmp0{snapshot.Index}", FilePermissions.Shared);
+        file.Write(bytes);
 
         // The log's record of this snapshot is written next, and must not exist without it.
-        files.SyncDirectory(directory);
-        return new SnapshotSaveTimes(encode, sync);
+        startedAt = Stopwatch.GetTimestamp();
+        file.Finish();
+        return new SnapshotSaveTimes(encode, Stopwatch.GetElapsedTime(startedAt));
     }
 
     /// <summary>
@@ -59,7 +50,7 @@ public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log
     /// </summary>
     public Snapshot? Load(Func<Snapshot, bool>? matches = null)
     {
-        RemoveStartingWith("db.tmp");
+        Remove(IsOfDefragmentation);
         IReadOnlyList<string> names = files.List(directory);
         for (int i = names.Count - 1; i >= 0; i--)
         {
@@ -148,13 +139,9 @@ public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log
     }
 
     /// <summary>
-    /// Deletes incomplete files that a crash has left: databases being received (<c>tmp*</c>) and defragmentations (<c>db.tmp*</c>).
+    /// Deletes incomplete files that a crash has left: databases being received (<c>tmp</c> and a number) and defragmentations (<c>db.tmp*</c>).
     /// </summary>
-    public void RemoveLeftovers()
-    {
-        RemoveStartingWith("tmp");
-        RemoveStartingWith("db.tmp");
-    }
+    public void RemoveLeftovers() => Remove(IsLeftover);
 
     private Snapshot? TryRead(string path)
     {
@@ -167,7 +154,7 @@ public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log
             _log.Warn("failed to read snap file", new LogField("path", path), new LogField("error", damage.Message));
             try
             {
-                files.Rename(path, path + ".broken");
+                DurableName.Rename(files, path, path + ".broken");
             }
             catch (IOException failure)
             {
@@ -183,13 +170,15 @@ public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log
         return null;
     }
 
-    private void RemoveStartingWith(string prefix)
+    /// <summary>True for a file that a start deletes.</summary>
+    internal static bool IsLeftover(string name) => IsOfDefragmentation(name) || (name is ['t', 'm', 'p', _, ..] && name.Skip(3).All(char.IsAsciiDigit));
+
+    private static bool IsOfDefragmentation(string name) => name.StartsWith("db.tmp", StringComparison.Ordinal);
+
+    private void Remove(Func<string, bool> isOwn)
     {
-        foreach (string name in files.List(directory))
-        {
-            if (name.StartsWith(prefix, StringComparison.Ordinal))
-                files.DeleteFile($"{directory}/{name}");
-        }
+        foreach (string name in files.List(directory).Where(isOwn))
+            files.DeleteFile($"{directory}/{name}");
     }
 
     private static byte[] Encode(Snapshot snapshot)

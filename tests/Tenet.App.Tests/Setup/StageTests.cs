@@ -70,6 +70,18 @@ public sealed class StageTests
         Assert.Contains("/data/member/snap/db=precious", FilesOf(disk));
     }
 
+    [Fact]
+    public void A_copy_drops_the_former_identity_but_not_the_operators_files()
+    {
+        SimFileSystem disk = new();
+        Write(disk, [.. OldPki, "/pki/company.crt=mine"]);
+        Stage stage = new(disk, "/pki", Member);
+        stage.Begin(new SetupStep.Copy());
+        stage.Decide();
+        Finish(disk);
+        Assert.Equal(["/pki/backup.keys=old", "/pki/company.crt=mine", "/pki/lock="], FilesOf(disk));
+    }
+
     private static void Finish(SimFileSystem disk)
     {
         Stage stage = new(disk, "/pki", Member);

@@ -10,7 +10,9 @@ public sealed class ResetTests
         await machine.ServeAsync("init", "--backup-url", $"file://{Directory.CreateDirectory(machine["data/archive"])}", "--wal-dir", machine["wal"], "--backup-interval", "1h");
         await machine.ControlAsync("backup", "status");
         await machine.ControlAsync("put", "a", "1");
-        await File.WriteAllTextAsync(machine["data/members.txt"], "mine");
+        string[] foreign = [machine["data/member.bak"], machine["data/members.txt"], machine["pki/company.crt"], machine["wal/table"]];
+        foreach (string file in foreign)
+            await File.WriteAllTextAsync(file, "mine");
         Assert.Contains("because the member runs", (await machine.RunAsync("tenet", "reset", "--yes")).Errors);
         await machine.Member!.StopAsync();
 
@@ -20,7 +22,7 @@ public sealed class ResetTests
         Assert.Equal(before, FilesOf(machine));
         for (int attempt = 0; attempt < 2; attempt++)
             Assert.Equal(0, (await machine.RunAsync("tenet", "reset", "--yes")).ExitCode);
-        Assert.Equal([.. before.Where(file => file.StartsWith(machine["data/archive"], StringComparison.Ordinal)), machine["data/members.txt"]], FilesOf(machine));
+        Assert.Equal([.. before.Where(file => file.StartsWith(machine["data/archive"], StringComparison.Ordinal)), .. foreign], FilesOf(machine));
 
         await machine.ServeAsync("init");
         Assert.Equal("", await machine.ControlAsync("get", "a"));

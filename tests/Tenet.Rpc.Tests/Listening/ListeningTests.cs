@@ -190,6 +190,16 @@ public class ListeningTests
     }
 
     [Fact]
+    public async Task A_file_at_the_path_of_a_unix_socket_stays()
+    {
+        using TemporaryDirectory directory = new();
+        await File.WriteAllTextAsync(directory["file"], "mine");
+        IOException taken = await Assert.ThrowsAsync<IOException>(() => StartUnixAsync(new("unix://" + directory["file"]) { Endpoints = [Hello] }));
+        Assert.Equal($"listen unix {directory["file"]}: bind: address already in use", taken.Message);
+        Assert.Equal("mine", await File.ReadAllTextAsync(directory["file"]));
+    }
+
+    [Fact]
     public async Task A_port_in_use_is_named_and_nothing_stays_bound()
     {
         await using TestServer first = await StartAsync(new RpcListener("http://127.0.0.1:0"));

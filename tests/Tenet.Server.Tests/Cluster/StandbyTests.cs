@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Errors;

@@ -65,7 +65,8 @@ public sealed class ReplacementTests
             damaged.Disk.FlipBit("/log/wal/0000000000000000-0000000000000000.wal", 1000, 3);
         RequireHeals(cluster, damaged, keepsId: false);
         string copy = Assert.Single(damaged.Copies);
-        Assert.Equal(isLost ? ["wal"] : ["wal", copy.Replace("member", "wal", StringComparison.Ordinal)], damaged.Disk.List("/log"));
+        Assert.Equal(["wal"], damaged.Disk.List("/log"));
+        Assert.Equal(!isLost, damaged.Disk.DirectoryExists($"/log/wal/{copy.Replace("member", "wal", StringComparison.Ordinal)}"));
     }
 
     [Theory]

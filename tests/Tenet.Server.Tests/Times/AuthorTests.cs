@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Calls;

@@ -6,6 +6,7 @@ using Tenet.Simulation.Faults;
 using Tenet.Simulation.Worlds;
 using Tenet.State.Backends;
 using Tenet.State.Members;
+using Tenet.Wal;
 
 namespace Tenet.Simulation.Checking;
 
@@ -119,8 +120,7 @@ internal sealed class HealingChecker(World world)
         // Otherwise the limit of three copies in an hour would end the healing.
         machine.WithoutFaults(disk => new DamagedCopies(machine.Options, machine.Member!.Engine.Environment).Names.ToList()
             .ForEach(name => disk.DeleteDirectory($"{machine.Options.DataDirectory}/{name}")));
-        machine.WithoutFaults(_ => machine.Disks.Log?.List(SimDisks.LogMount).Where(static name => name.StartsWith("wal.damaged", StringComparison.Ordinal)).ToList()
-            .ForEach(name => machine.Disks.DeleteDirectory($"{SimDisks.LogMount}/{name}")));
+        machine.WithoutFaults(_ => new LogDirectory(machine.Disks, machine.Options.EffectiveWalDirectory).Damaged.ToList().ForEach(static log => log.Delete()));
     }
 
     private static bool IsSound(SimMember machine)

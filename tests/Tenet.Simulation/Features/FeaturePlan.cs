@@ -106,7 +106,7 @@ internal sealed record FeaturePlan
             AutoCompactionPeriod = TimeSpan.FromSeconds(compactsByAge ? random.Logarithmic(2, 30) : 0),
             MemoryLimit = On.Contains(Feature.TightMemory) ? random.Logarithmic(1_500_000, 3_000_000) : 0,
             LeaderPriority = On.Contains(Feature.Priorities) ? (ulong)Priorities[machine] : 0,
-            WalDirectory = On.Contains(Feature.LogDisk) ? $"{SimDisks.LogMount}/wal" : null,
+            WalDirectory = On.Contains(Feature.LogDisk) ? SimDisks.LogMount + (machine % 2 == 0 ? "" : "/wal") : null,
             MaxLearners = random.Next(1, 3) + (On.Contains(Feature.Standby) ? 1 : 0),
             InitialCorruptCheck = random.Chance(0.8),
             CompactHashCheck = random.Chance(0.8),

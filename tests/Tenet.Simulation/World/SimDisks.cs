@@ -21,8 +21,7 @@ internal sealed record SimDisks(SimFileSystem Data, SimFileSystem? Log) : IFileS
     public static SimDisks Empty(bool hasLogDisk)
     {
         SimFileSystem? log = hasLogDisk ? new() : null;
-        log?.CreateDirectory(LogMount);
-        log?.MakeDurable();
+        log?.Mount(LogMount);
         return new SimDisks(new SimFileSystem(), log);
     }
 
@@ -56,6 +55,8 @@ internal sealed record SimDisks(SimFileSystem Data, SimFileSystem? Log) : IFileS
     public void DeleteDirectory(string path) => Of(path).DeleteDirectory(path);
 
     public void SyncDirectory(string path) => Of(path).SyncDirectory(path);
+
+    bool IFileSystem.IsMountPoint(string directory) => ((IFileSystem)Of(directory)).IsMountPoint(directory);
 
     long? IFileSystem.FreeBytes(string directory) => ((IFileSystem)Of(directory)).FreeBytes(directory);
 }

@@ -122,7 +122,7 @@ public sealed class SnapshotRestoreTests
         SimFileSystem files = WithSnapshot();
         await RestoreAsync(files, Options);
         Assert.Equal("data-dir \"/restored\" not empty or could not be read", await RefusedAsync(files, Options));
-        files.CreateDirectory("/w");
+        await RestoreAsync(files, Options with { DataDirectory = "/first", WalDirectory = "/w" });
         Assert.Equal("wal-dir \"/w\" exists", await RefusedAsync(files, Options with { DataDirectory = "/other", WalDirectory = "/w" }));
     }
 
@@ -150,37 +150,45 @@ public sealed class SnapshotRestoreTests
     }
 
     [Theory]
-    [InlineData("")]
-    [InlineData("/logs/wal")]
-    public async Task Power_lost_at_any_moment_leaves_a_whole_member_or_none(string walDirectory)
+    [InlineData("", "")]
+    [InlineData("/logs/wal", "")]
+    [InlineData("/logs", "/logs")]
+    [InlineData("", Target)]
+    [InlineData("", $"{Target}/member/wal")]
+    public async Task Power_lost_at_any_moment_leaves_a_whole_member_or_none(string walDirectory, string mountPoint)
     {
         SimFileSystem files = WithSnapshot();
+        if (mountPoint.Length > 0)
+            files.Mount(mountPoint);
         files.MakeDurable();
         CrashBeforeEach crashes = new(files);
         files.Faults = crashes;
         await RestoreAsync(files, Options with { WalDirectory = walDirectory });
         files.Faults = null;
         Assert.True(crashes.Disks.Count > 15, $"{crashes.Disks.Count} operations");
+        DataDirectory directory = DataDirectory.Of(Target, walDirectory);
+        Assert.Empty(files.Crash(new SeededRandom(0)).Examine(directory).Findings);
         int whole = 0;
         foreach (SimFileSystem disk in crashes.Disks)
         {
-            DataDirectory directory = DataDirectory.Of(Target, walDirectory);
-            if (disk.DirectoryExists(directory.Member))
+            if (disk.DirectoryExists(directory.Snapshots))
             {
-                Assert.Empty(disk.Examine(directory).Findings);
+                // Where member has to stay, the emptied directory in which it was built goes last.
+                Assert.DoesNotContain(disk.Examine(directory).Findings, static finding => finding.File != $"{Target}/member.restoring");
                 whole++;
                 continue;
             }
 
             // A log that has its final name is complete too; no member starts from it without the rest.
-            if (walDirectory.Length > 0 && disk.DirectoryExists(walDirectory))
+            if (WriteAheadLog.Exists(disk, directory.Wal))
             {
-                Assert.Equal(1UL, WriteAheadLog.ValidSnapshots(disk, walDirectory)[^1].Index);
+                Assert.Equal(1UL, WriteAheadLog.ValidSnapshots(disk, directory.Wal)[^1].Index);
                 continue;
             }
 
             await RestoreAsync(disk, Options with { WalDirectory = walDirectory });
             Assert.Empty(disk.Examine(directory).Findings);
+            Assert.True(mountPoint.Length == 0 || disk.DirectoryExists($"{mountPoint}/lost+found"));
         }
 
         Assert.InRange(whole, 0, crashes.Disks.Count - 1);

@@ -33,7 +33,7 @@ internal static class StoredVerdict
         foreach ((string file, _) in Kinds.Where(kind => kind.Plain.Standing == verdict.Standing))
             files.Write(file, $"{RevisionOf(files)}\n{verdict.Reason}\n{TextOf(verdict.Succession)}");
         foreach ((string file, _) in Kinds.Where(kind => kind.Plain.Standing != verdict.Standing))
-            WholeFile.Delete(OsFileSystem.Instance, files[file]);
+            DurableName.Delete(OsFileSystem.Instance, files[file]);
     }
 
     /// <summary>The later clusters beside which this one goes on. A line that cannot be read counts as none.</summary>

@@ -87,7 +87,9 @@ internal sealed class Spool(bool mayUseFile) : IDisposable
     {
         // Only the user can read this file.
         string path = Path.GetTempFileName();
+#pragma warning disable RS0030 // Scratch space, whose name goes at once.
         _stream = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, BufferBytes);
+#pragma warning restore RS0030
         File.Delete(path);
         memory.WriteTo(_stream);
     }

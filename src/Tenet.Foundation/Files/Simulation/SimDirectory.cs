@@ -7,6 +7,8 @@ internal sealed class SimDirectory : SimNode
 
     public SortedDictionary<string, SimNode> Durable { get; } = new(StringComparer.Ordinal);
 
+    public bool IsMountPoint { get; set; }
+
     public override void MakeDurable()
     {
         Durable.Clear();

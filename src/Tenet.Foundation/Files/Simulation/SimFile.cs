@@ -16,6 +16,9 @@ internal sealed class SimFile(SimFileSystem files, SimFileNode node, string path
         }
     }
 
+    /// <summary>This disk has no hard links, and no other programs.</summary>
+    bool IFile.IsLastReference => true;
+
     public int Read(Span<byte> buffer, long offset)
     {
         ThrowIfClosed();

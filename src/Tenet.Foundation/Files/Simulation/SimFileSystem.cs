@@ -70,7 +70,7 @@ public sealed class SimFileSystem : IFileSystem
             {
                 if (node is SimFileNode file)
                     return file.Crash(random);
-                SimDirectory copy = new();
+                SimDirectory copy = new() { IsMountPoint = ((SimDirectory)node).IsMountPoint };
                 foreach ((string name, SimNode child) in SurvivingEntries(survived, (SimDirectory)node))
                     copy.Entries.Add(name, Visit(child));
                 return copy;
@@ -95,7 +95,7 @@ public sealed class SimFileSystem : IFileSystem
                 if (node is SimFileNode file)
                     return copies[node] = file.Clone();
                 var source = (SimDirectory)node;
-                SimDirectory copy = new();
+                SimDirectory copy = new() { IsMountPoint = source.IsMountPoint };
                 copies.Add(node, copy);
                 foreach ((string name, SimNode child) in source.Entries)
                     copy.Entries.Add(name, Copy(child));
@@ -236,6 +236,9 @@ public sealed class SimFileSystem : IFileSystem
             (SimDirectory to, string added) = FindParent(target);
             if (!from.Entries.TryGetValue(removed, out SimNode? node))
                 throw new FileNotFoundException($"There is nothing named {source}.", source);
+            ThrowIfMountPoint(node, source);
+            if (MountOf(source) != MountOf(target))
+                throw new IOException($"Invalid cross-device link: {source} to {target}");
             SimNode? replaced = to.Entries.GetValueOrDefault(added);
             if (replaced is SimDirectory || (replaced is not null && node is SimDirectory))
                 throw new IOException($"Cannot rename {source}: {target} exists.");
@@ -269,7 +272,7 @@ public sealed class SimFileSystem : IFileSystem
         lock (_gate)
         {
             (SimDirectory parent, string name) = FindParent(path);
-            Empty(FindDirectory(path));
+            Empty(FindDirectory(path), path);
             Change(new DirectoryChange(parent, name, null, null, null));
         }
 
@@ -295,6 +298,21 @@ public sealed class SimFileSystem : IFileSystem
         }
 
         End(operation);
+    }
+
+    /// <summary>Makes a directory a mount point with its <c>lost+found</c>, and everything durable. It cannot be renamed or deleted, and no rename crosses it.</summary>
+    internal void Mount(string path)
+    {
+        CreateDirectory($"{path}/lost+found");
+        lock (_gate)
+            FindDirectory(path).IsMountPoint = true;
+        MakeDurable();
+    }
+
+    bool IFileSystem.IsMountPoint(string directory)
+    {
+        lock (_gate)
+            return Find(directory) is SimDirectory { IsMountPoint: true };
     }
 
     internal DiskEvent Begin(DiskOperation kind, string path, long offset = 0, long length = 0)
@@ -374,14 +392,37 @@ public sealed class SimFileSystem : IFileSystem
         _pending.Add(change);
     }
 
-    private void Empty(SimDirectory directory)
+    /// <summary>Like a real recursive deletion, it empties a mount point before it fails.</summary>
+    private void Empty(SimDirectory directory, string path)
     {
         foreach ((string name, SimNode node) in directory.Entries.ToArray())
         {
             if (node is SimDirectory child)
-                Empty(child);
+                Empty(child, $"{path}/{name}");
             Change(new DirectoryChange(directory, name, null, null, null));
         }
+
+        ThrowIfMountPoint(directory, path);
+    }
+
+    private static void ThrowIfMountPoint(SimNode node, string path)
+    {
+        if (node is SimDirectory { IsMountPoint: true })
+            throw new IOException($"Device or resource busy: {path}");
+    }
+
+    /// <summary>The root of the file system that has the name.</summary>
+    private SimDirectory MountOf(string path)
+    {
+        (SimDirectory mount, SimDirectory directory) = (_root, _root);
+        foreach (string name in Split(path)[..^1])
+        {
+            directory = (SimDirectory)directory.Entries[name];
+            if (directory.IsMountPoint)
+                mount = directory;
+        }
+
+        return mount;
     }
 
     private SimDirectory FindDirectory(string path) =>

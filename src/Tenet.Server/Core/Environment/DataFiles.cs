@@ -1,5 +1,7 @@
+using System.Globalization;
 using Tenet.Archive;
 using Tenet.State.Backends.Checkpoints;
+using Tenet.Wal;
 
 namespace Tenet.Server;
 
@@ -30,7 +32,22 @@ internal static class DataFiles
     public const string Staging = "member.staging";
     public const string Setup = "member.setup";
     public const string Removed = "member.removed";
+    public const string Restoring = "member.restoring";
     public const string RestoreSource = "member.restoring-db";
+
+    /// <summary>When the data in a directory was set aside; null for a name that no healing has made.</summary>
+    public static DateTimeOffset? TimeOfDamaged(string name) => name.StartsWith(DamagedPrefix, StringComparison.Ordinal)
+        && DateTimeOffset.TryParseExact(name.AsSpan(DamagedPrefix.Length), LogDirectory.TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
+        ? time
+        : null;
+
+    /// <summary>True for the names beside <c>member</c> that Tenet has made, or that its advice has.</summary>
+    public static bool IsOwn(string name) =>
+        name is DamageReport or DamageReport + ".tmp" or NextMember or Restoring
+        || IsOfFounding(name)
+        || TimeOfDamaged(name) is not null
+        || name.StartsWith(RestoreSource, StringComparison.Ordinal)
+        || name.StartsWith(SalvagedPrefix, StringComparison.Ordinal);
 
     /// <summary>True for the names that a planned start may leave in a data directory.</summary>
     public static bool IsOfFounding(string name) => name is FoundingToken or FoundingToken + ".tmp" or Staging or Setup or Removed;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Tenet.Wal;
 
 namespace Tenet.Server;
 
@@ -13,8 +14,16 @@ internal static class SalvageAdvice
         string aside = Path.Combine(data, DataFiles.SalvagedPrefix + time);
         string member = Path.GetFullPath(options.MemberDirectory);
         string log = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.EffectiveWalDirectory));
-        string? otherLog = log == Path.Combine(member, "wal") ? null : log;
-        string move = $"`mv {Word(member)} {Word(aside)}`" + (otherLog is null ? "" : $" and `mv {Word(log)} {Word($"{log}.salvaged-{time}")}`");
+        string? otherLog = options.WalDirectory is null ? null : log;
+        MemberFiles files = new(environment.Files, options);
+        string move = files.IsPinned
+            ? $"`mkdir {Word(aside)}` and `find {Word(member)} -mindepth 1 -maxdepth 1 ! -name wal -exec mv {{}} {Word(aside)} ';'`"
+            : $"`mv {Word(member)} {Word(aside)}`";
+
+        // The directory of such a log may be a mount point, and may hold other programs' files.
+        string logAside = Word(Path.Combine(log, LogDirectory.SalvagedPrefix + time));
+        if (files.SeparateLog is not null)
+            move += $", `mkdir {logAside}` and `mv {Word(log)}/0*-*.wal {logAside}`";
         string archive = environment.Archive is null ? "" : " set the member's backup-url to a new, empty location,";
         string restore = environment.Plan?.AdviceToRestore(Word(aside + ".db"))
             ?? $"run `{Restore(options, aside + ".db", data, time)}{LogFlag(otherLog)}` as the member's user, and start the member";

@@ -3,6 +3,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.State.Backends;
+using Tenet.Wal;
 
 namespace Tenet.Server.Healing;
 
@@ -12,20 +13,19 @@ namespace Tenet.Server.Healing;
 /// </summary>
 internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment environment)
 {
-    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
-
     /// <summary>The number of damaged copies that are kept, and that may be made within <see cref="LimitPeriod"/>.</summary>
     private const int CopiesMax = 3;
 
     private static readonly TimeSpan LimitPeriod = TimeSpan.FromHours(1);
 
     private readonly IFileSystem _files = environment.Files;
+    private readonly MemberFiles _member = new(environment.Files, options);
     private int? _countAtStart;
 
     /// <summary>The names of the directories that were set aside, oldest first.</summary>
     public IReadOnlyList<string> Names => !_files.DirectoryExists(options.DataDirectory)
         ? []
-        : [.. _files.List(options.DataDirectory).Where(static name => name.StartsWith(DataFiles.DamagedPrefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+        : [.. _files.List(options.DataDirectory).Where(static name => DataFiles.TimeOfDamaged(name) is not null).Order(StringComparer.Ordinal)];
 
     /// <summary>The number of <see cref="Names"/> when it was first read, which the start does.</summary>
     public int CountAtStart => _countAtStart ??= Names.Count;
@@ -35,6 +35,8 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
 
     /// <summary>True if a confirmed database waits to be put in place.</summary>
     public bool HasConfirmedDatabase => _files.FileExists(ConfirmedPath);
+
+    private bool HasData => WriteAheadLog.Exists(_files, options.EffectiveWalDirectory) || _files.FileExists(options.BackendPath);
 
     private string ReportPath => InData(DataFiles.DamageReport);
 
@@ -55,17 +57,18 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
     public string? SpaceAdvice(long databaseBytes, int logSegments)
     {
         long logBytes = logSegments * environment.WalSegmentBytes;
-        long needed = databaseBytes + databaseBytes / 10 + (options.WalDirectory is null ? logBytes : 0);
-        string? parent = options.WalDirectory is null ? null : Path.GetDirectoryName(options.WalDirectory.TrimEnd('/'));
-        return Shortage(options.DataDirectory, needed) ?? (parent is { Length: > 0 } ? Shortage(parent, logBytes) : null);
+        LogDirectory? log = _member.SeparateLog;
+        string spare = Names.Count > 0 ? $"the directories {InData(DataFiles.DamagedPrefix)}*" : $"{options.MemberDirectory} while this member is stopped: the others then replace it";
+        return Shortage(options.DataDirectory, databaseBytes + databaseBytes / 10 + (log is null ? logBytes : 0), spare) ?? (log is null ? null : LogShortage(log, logBytes));
     }
 
+    /// <summary>What to tell the operator if the member's data cannot be set aside; null if it can.</summary>
+    public string? PlaceAdvice() => !_member.IsPinned && _files.IsMountPoint(options.MemberDirectory) && HasData
+        ? $"the damaged data cannot be set aside, because {options.MemberDirectory} is a mount point. Stop this member and move its files away: the others then replace it"
+        : null;
+
     /// <summary>Keeps a received database for the next start. It must be durable already.</summary>
-    public void KeepConfirmedDatabase(string path)
-    {
-        _files.Rename(path, ConfirmedPath);
-        _files.SyncDirectory(options.MemberDirectory);
-    }
+    public void KeepConfirmedDatabase(string path) => Move(path, ConfirmedPath);
 
     /// <summary>Sets the member's database aside, and puts the confirmed one in its place.</summary>
     /// <param name="snapshotIndex">The index of the last Raft snapshot. An older database is deleted instead.</param>
@@ -95,23 +98,26 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
     /// <summary>Sets all data of the member aside, and leaves only the note in its place.</summary>
     public void SetAsideMember(LossNote note)
     {
-        bool hasLog = _files.DirectoryExists(options.EffectiveWalDirectory);
-        if (!hasLog && !_files.FileExists(options.BackendPath))
+        if (!HasData)
         {
             note.Write(_files, options.MemberDirectory);
             return;
         }
 
         string name = NextName();
-        DurableDirectory.Create(_files, NextDirectory);
-        note.Write(_files, NextDirectory);
-        if (hasLog && options.WalDirectory?.TrimEnd('/') is { } log)
+        if (_member.SeparateLog is { } log)
         {
             note.Write(_files, options.MemberDirectory);
-            Move(log, log + name["member".Length..]);
+            log.SetAside(LogDirectory.DamagedPrefix + StampOf(name));
         }
 
-        Move(options.MemberDirectory, InData(name));
+        if (!_member.IsPinned)
+        {
+            DurableDirectory.Create(_files, NextDirectory);
+            note.Write(_files, NextDirectory);
+        }
+
+        _member.SetAside(InData(name), staying: DataFiles.Loss);
         FinishSettingAside();
         Finish(name);
     }
@@ -127,9 +133,9 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
             Move(NextDirectory, options.MemberDirectory);
     }
 
-    public void DeleteReport() => WholeFile.Delete(_files, ReportPath);
+    public void DeleteReport() => DurableName.Delete(_files, ReportPath);
 
-    public void DeleteNote() => WholeFile.Delete(_files, Path.Combine(options.MemberDirectory, DataFiles.Loss));
+    public void DeleteNote() => DurableName.Delete(_files, Path.Combine(options.MemberDirectory, DataFiles.Loss));
 
     /// <summary>The size of the member's database; 0 if it has none.</summary>
     public long DatabaseBytes()
@@ -149,10 +155,15 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
         return !database.TryLock(FileLockKind.Flock, exclusive: false);
     }
 
-    private string? Shortage(string directory, long needed) => new CopySpace(_files, directory).Shortage(needed) is { } shortage
-        ? $"healing {shortage} beside the damaged data. Enlarge the volume, or delete "
-            + (Names.Count > 0 ? $"the directories {InData(DataFiles.DamagedPrefix)}*" : $"{options.MemberDirectory} while this member is stopped: the others then replace it")
-        : null;
+    private string? Shortage(string directory, long needed, string spare) =>
+        new CopySpace(_files, directory).Shortage(needed) is { } shortage ? $"healing {shortage} beside the damaged data. Enlarge the volume, or delete {spare}" : null;
+
+    private string? LogShortage(LogDirectory log, long needed) => Shortage(
+        _files.DirectoryExists(log.Path) ? log.Path : DurableName.ParentOf(log.Path),
+        needed,
+        log.Damaged.Any()
+            ? $"the directories {Path.Join(log.Path, LogDirectory.DamagedPrefix)}*"
+            : $"the log's segments in {log.Path} and the database {options.BackendPath} while this member is stopped: the others then replace it");
 
     /// <returns>Null if the file cannot be read.</returns>
     private ulong? ConfirmedIndex()
@@ -174,15 +185,10 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
         DateTimeOffset time = environment.Clock.GetUtcNow();
         if (Names is [.., var newest] && TimeOf(newest).AddSeconds(1) > time)
             time = TimeOf(newest).AddSeconds(1);
-        return DataFiles.DamagedPrefix + time.ToString(TimeFormat, CultureInfo.InvariantCulture);
+        return DataFiles.DamagedPrefix + time.ToString(LogDirectory.TimeFormat, CultureInfo.InvariantCulture);
     }
 
-    private void Move(string from, string to)
-    {
-        _files.Rename(from, to);
-        foreach (string? directory in new[] { to, from }.Select(Path.GetDirectoryName).Distinct())
-            _files.SyncDirectory(directory is { Length: > 0 } ? directory : ".");
-    }
+    private void Move(string from, string to) => DurableName.Rename(_files, from, to);
 
     /// <summary>Puts the report beside the damaged data, says where that is, and deletes the oldest copies beyond the limit.</summary>
     private void Finish(string name)
@@ -193,13 +199,19 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
         foreach (string old in Names.Where(other => other != name).SkipLast(CopiesMax - 1))
         {
             _files.DeleteDirectory(InData(old));
-            if (options.WalDirectory is not null)
-                _files.DeleteDirectory(options.WalDirectory.TrimEnd('/') + old["member".Length..]);
+
+            // Older releases have put the log beside its directory.
+            if (options.WalDirectory?.TrimEnd('/') is { } beside)
+                new LogDirectory(_files, $"{beside}.damaged-{StampOf(old)}").Delete();
         }
+
+        foreach (LogDirectory old in _member.SeparateLog?.Damaged.SkipLast(CopiesMax) ?? [])
+            old.Delete();
     }
 
     private string InData(string name) => Path.Combine(options.DataDirectory, name);
 
-    private static DateTimeOffset TimeOf(string setAside) => DateTimeOffset.TryParseExact(
-        setAside[DataFiles.DamagedPrefix.Length..], TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) ? time : default;
+    private static DateTimeOffset TimeOf(string setAside) => DataFiles.TimeOfDamaged(setAside)!.Value;
+
+    private static string StampOf(string setAside) => setAside[DataFiles.DamagedPrefix.Length..];
 }

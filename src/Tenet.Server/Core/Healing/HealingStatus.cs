@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Errors;
@@ -84,7 +85,7 @@ internal sealed class HealingStatus : IHealing
     public void Store(LossNote? note) => ChangeFiles(() =>
     {
         if (note is null)
-            WholeFile.Delete(_environment.Files, Path.Combine(_options.MemberDirectory, DataFiles.Loss));
+            DurableName.Delete(_environment.Files, Path.Combine(_options.MemberDirectory, DataFiles.Loss));
         else
             note.Write(_environment.Files, _options.MemberDirectory);
         _note = note;
@@ -140,5 +141,5 @@ internal sealed class HealingStatus : IHealing
             _isClosed = true;
     }
 
-    private void DeleteLineage() => WholeFile.Delete(_environment.Files, Path.Combine(_options.MemberDirectory, DataFiles.Lineage));
+    private void DeleteLineage() => DurableName.Delete(_environment.Files, Path.Combine(_options.MemberDirectory, DataFiles.Lineage));
 }

@@ -5,7 +5,7 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// Files that were deleted while they were open: replaced databases, old segments of the log. Closing a large one frees all its space at once and
-/// blocks every sync on the disk, so each is first truncated in steps.
+/// blocks every sync on the disk, so each is first truncated in steps. One that has another name or another reader is only closed.
 /// </summary>
 /// <remarks>
 /// Files are added only after their deletion is durable, so that no truncated file reappears after a power failure. Any thread may add
@@ -75,9 +75,11 @@ internal sealed class UnlinkedFiles(WakeSignal signal)
             file.Dispose();
     }
 
-    /// <returns>False if the file is empty now, or cannot be truncated.</returns>
+    /// <returns>False if the file is empty now, or cannot or must not be truncated.</returns>
     private static bool TryShorten(IFile file)
     {
+        if (!file.IsLastReference)
+            return false;
         try
         {
             long length = Math.Max(0, file.Length - StepBytes);

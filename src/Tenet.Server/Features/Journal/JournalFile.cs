@@ -59,23 +59,11 @@ internal sealed class JournalFile(IFileSystem files, string directory, ulong clu
 
     public void Rewrite(List<JournalPiece> pieces, JournalAnchor anchor)
     {
-        string draft = _path + ".tmp";
         (_isSound, _end) = (false, _head.Length);
-        try
-        {
-            using IFile file = files.Open(draft, FileOpenMode.Truncate, FileAccess.ReadWrite);
-            file.Write(_head, 0);
-            Write(file, pieces, anchor, syncs: true);
-        }
-        catch (IOException)
-        {
-            // The log needs the last free space more.
-            files.DeleteFile(draft);
-            throw;
-        }
-
-        files.Rename(draft, _path);
-        files.SyncDirectory(directory);
+        using DurableFile file = new(files, _path);
+        file.Write(_head);
+        Write(file.Draft, pieces, anchor, syncs: true);
+        file.Finish();
         _isSound = true;
     }
 

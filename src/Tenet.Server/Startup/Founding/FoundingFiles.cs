@@ -2,6 +2,7 @@ using System.Text;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Plans;
+using Tenet.Wal;
 
 namespace Tenet.Server.Startup;
 
@@ -14,6 +15,7 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     private const int TokenBytes = 16;
 
     private readonly IFileSystem _files = environment.Files;
+    private readonly MemberFiles _member = new(environment.Files, options);
 
     /// <summary>The random token of a founding that has not served a client yet; otherwise null.</summary>
     public string? Token => WholeFile.Read(_files, InData(DataFiles.FoundingToken)) is { Length: > 0 } bytes ? Encoding.ASCII.GetString(bytes) : null;
@@ -40,24 +42,22 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
 
         // A killed 'tenet init' may have left a copy of the token.
         _files.DeleteDirectory(InData(DataFiles.Setup));
-        WholeFile.Delete(_files, InData(DataFiles.FoundingToken));
+        DurableName.Delete(_files, InData(DataFiles.FoundingToken));
     }
 
     /// <summary>Builds the data beside its place, has it marked, and only then puts it there.</summary>
     /// <exception cref="IOException">There is no data.</exception>
     public async Task RestoreAsync(RestoreRequest request, MemberOptions alone, Func<Task> mark)
     {
-        if (options.WalDirectory is not null)
-            throw new IOException("a member with --wal-dir does not restore itself: use tenetutl");
+        if (_member.SeparateLog is not null)
+            throw new IOException("a member with --wal-dir, or with a mount point or a link at member/wal, does not restore itself: use tenetutl");
         MemberOptions staged = alone with { DataDirectory = InData(DataFiles.Staging) };
         _files.DeleteDirectory(staged.DataDirectory);
         try
         {
             await request.BuildAsync(staged, environment);
             await mark();
-            _files.DeleteDirectory(options.MemberDirectory);
-            _files.Rename(staged.MemberDirectory, options.MemberDirectory);
-            _files.SyncDirectory(options.DataDirectory);
+            _member.ReplaceBy(staged.MemberDirectory);
         }
         finally
         {
@@ -68,19 +68,11 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     /// <summary>Moves data that the cluster has no use for out of the way. One such copy is kept.</summary>
     public void SetAsideRemains()
     {
-        if (options.WalDirectory?.TrimEnd('/') is { } log && _files.DirectoryExists(log))
-            Replace(log, log + ".removed");
-        Replace(options.MemberDirectory, InData(DataFiles.Removed));
+        _member.SeparateLog?.SetAside(LogDirectory.Removed);
+        _files.DeleteDirectory(InData(DataFiles.Removed));
+        _member.SetAside(InData(DataFiles.Removed));
         DataDirectory.Prepare(options, environment);
         environment.Log.Warn("this member joins again; its old data was set aside", new LogField("path", InData(DataFiles.Removed)));
-    }
-
-    /// <summary>Moves a directory durably into the place of another.</summary>
-    public void Replace(string from, string to)
-    {
-        _files.DeleteDirectory(to);
-        _files.Rename(from, to);
-        _files.SyncDirectory(Path.GetDirectoryName(to) is { Length: > 0 } parent ? parent : ".");
     }
 
     private string InData(string name) => Path.Combine(options.DataDirectory, name);

@@ -116,7 +116,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
         FailureOf(() =>
         {
             if (files.FileExists(options.Path))
-                files.Rename(options.Path, options.DroppedPath);
+                DurableName.Rename(files, options.Path, options.DroppedPath);
         });
         Drop(reason);
     }
@@ -215,8 +215,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
     {
         // Windows renames nothing onto an open file.
         Delete(options.Path);
-        files.Rename(options.NextPath, options.Path);
-        files.SyncDirectory(Path.GetDirectoryName(options.Path)!);
+        DurableName.Rename(files, options.NextPath, options.Path);
         if (_file is not null)
             Discard(_file.File);
         (_file, _next, _rewrite) = (_next, null, null);

@@ -27,8 +27,12 @@ internal sealed class CheckpointFile(IFileSystem files, IFile file, CheckpointOp
     /// <summary>True if most of the file is about records that are gone.</summary>
     public bool IsWorthRewriting => End.Offset > options.StepBytes && (_removed > _added / 2 || _removals.Count > RemovalBlocksMax);
 
-    public static CheckpointFile Create(IFileSystem files, string path, CheckpointOptions options) =>
-        new(files, files.Open(path, FileOpenMode.Truncate, FileAccess.ReadWrite), options);
+    public static CheckpointFile Create(IFileSystem files, string path, CheckpointOptions options)
+    {
+        // A leftover may have another name, so it is not emptied.
+        files.DeleteFile(path);
+        return new(files, files.Open(path, FileOpenMode.CreateNew, FileAccess.ReadWrite), options);
+    }
 
     /// <summary>Verifies an existing file, and cuts off what follows. That is of a commit that did not finish.</summary>
     public void Load(BlockPosition end)

@@ -1,6 +1,4 @@
-using Tenet.Foundation.Files;
-
-namespace Tenet.Server;
+namespace Tenet.Foundation.Files;
 
 /// <summary>Reads and writes small files as a whole.</summary>
 internal static class WholeFile
@@ -18,15 +16,6 @@ internal static class WholeFile
         return bytes[..file.Read(bytes, 0)];
     }
 
-    /// <summary>Deletes a file durably, if it is there.</summary>
-    public static void Delete(IFileSystem files, string path)
-    {
-        if (!files.FileExists(path))
-            return;
-        files.DeleteFile(path);
-        files.SyncDirectory(Path.GetDirectoryName(path)!);
-    }
-
     /// <summary>For files that claim nothing if they cannot be read.</summary>
     public static byte[] ReadOrEmpty(IFileSystem files, string path)
     {
@@ -41,15 +30,10 @@ internal static class WholeFile
     }
 
     /// <summary>Writes a file durably. A crash leaves the old content or the new one.</summary>
-    public static void Write(IFileSystem files, string path, byte[] content)
+    public static void Write(IFileSystem files, string path, byte[] content, UnixFileMode permissions = FilePermissions.Private)
     {
-        using (IFile file = files.Open(path + ".tmp", FileOpenMode.Truncate, FileAccess.ReadWrite))
-        {
-            file.Write(content, 0);
-            file.Sync();
-        }
-
-        files.Rename(path + ".tmp", path);
-        files.SyncDirectory(Path.GetDirectoryName(path)!);
+        using DurableFile file = new(files, path, permissions: permissions);
+        file.Write(content);
+        file.Finish();
     }
 }
