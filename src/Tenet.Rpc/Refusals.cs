@@ -51,7 +51,7 @@ internal static class Refusals
     public static EtcdError TooLargeDecompressed(int bytesMax) =>
         new(StatusCode.ResourceExhausted, $"grpc: received message after decompression larger than max {bytesMax}");
 
-    /// <summary>The response is too long for one gRPC message. Read in pages. Any writes of the request were carried out.</summary>
+    /// <summary>The response is too long for one gRPC message. Read in pages.</summary>
     public static EtcdError ResponseTooLarge(long length, int bytesMax) =>
         new(StatusCode.ResourceExhausted, $"grpc: trying to send message larger than max ({length} vs. {bytesMax})");
 

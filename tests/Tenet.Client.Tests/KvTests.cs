@@ -131,6 +131,19 @@ public sealed class KvTests(SharedServers servers)
     [Theory]
     [OnTenet]
     [OnEtcd]
+    public async Task A_write_whose_response_is_too_large_does_not_look_refused(ServerKind kind)
+    {
+        await using TenetClient client = (await servers.GetAsync(kind)).Client(static options => options.ReceiveBytesMax = 1_000);
+        await client.Kv.PutAsync("lost answer", new byte[2_000]);
+        await Assert.ThrowsAsync<TooLargeException>(() => client.Kv.GetAsync("lost answer"));
+        CallException lost = await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Kv.PutAsync("lost answer", "new", new PutOptions { Previous = true }));
+        Assert.StartsWith("the request was carried out, but its answer is lost: ", lost.Message, StringComparison.Ordinal);
+        Assert.Equal(2, (await client.Kv.GetAsync("lost answer"))!.Version);
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
     public async Task Large_values_come_and_go(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);

@@ -104,6 +104,7 @@ internal static class PageGateway
         string cause = ConnectionFailure.Text(failure);
         return failure switch
         {
+            _ when LostAnswers.IsOne(failure.Code, failure.Message) => ConsoleReply.Refusal(500, (int)failure.Code, failure.Message),
             OutcomeUnknownException when !isRead =>
                 ConsoleReply.Refusal(503, (int)StatusCode.Unavailable, $"The cluster has not answered, and the request may have been carried out: {cause}"),
             OutcomeUnknownException or UnavailableException when !failure.Message.StartsWith("etcdserver: ", StringComparison.Ordinal) =>

@@ -66,6 +66,14 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
         _mayHaveRun |= FailureKinds.MayHaveRun(failure);
         invoker.ThrowIfDisposed();
 
+        // Only a member that has executed the request sends a response.
+        if (failure.IsTooLarge && RepeatableMethods.Writes(path, request))
+        {
+            _mayHaveRun = true;
+            EtcdError lost = LimitErrors.RequestAnswerLost(failure.Message);
+            throw new CallException(lost.Code, lost.Message, failure);
+        }
+
         // A caller that sets a limit for one call expects this, so it is not reported.
         if (failure.IsTooLarge && options.ReceiveBytesMax < int.MaxValue)
             ExceptionDispatchInfo.Throw(failure);

@@ -66,6 +66,9 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
     /// <summary>The same for its first write. A lock that is given up has written twice.</summary>
     public Google.Protobuf.IMessage? FirstWritten { get; private set; }
 
+    /// <summary>What the caller must be told if the call fails from now on (<see cref="LostAnswers"/>).</summary>
+    public CallEffect Effect { get; set; }
+
     /// <summary>The error that the call ends with.</summary>
     public EtcdError? Failure { get; set; }
 

@@ -33,10 +33,10 @@ internal static class LimitErrors
         StatusCode.ResourceExhausted,
         "etcdserver: the disk of this member is full: enlarge it, or run 'tenetctl usage' for the commands that free space");
 
-    /// <summary>Any order but that of the keys is sorted in memory. Set a limit, or sort in the client. Do not repeat the writes of the request.</summary>
+    /// <summary>Any order but that of the keys is sorted in memory. Set a limit, or sort in the client.</summary>
     public static EtcdError TooLargeToSort { get; } = new(
         StatusCode.ResourceExhausted,
-        "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order; any writes of the request were carried out");
+        "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order");
 
     /// <summary>The key index, the leases and the users have used up their share of <c>--memory-limit</c>. Nothing was written.</summary>
     public static EtcdError StateIsFull { get; } = new(
@@ -48,10 +48,10 @@ internal static class LimitErrors
         StatusCode.ResourceExhausted,
         "etcdserver: the lease has as many keys as this member can delete at once within its memory limit: use more leases, or raise the limit");
 
-    /// <summary>A compaction removed the revision while its answer was being sent. Read again, faster or in pages. Do not repeat the writes of the request.</summary>
+    /// <summary>A compaction removed the revision while its answer was being sent. Read again, faster or in pages.</summary>
     public static EtcdError RevisionLost { get; } = new(
         StatusCode.Unavailable,
-        "etcdserver: the answer was cut off, because it was read too slowly and its revision has been compacted; any writes of the request were carried out");
+        "etcdserver: the answer was cut off, because it was read too slowly and its revision has been compacted");
 
     /// <summary>
     /// The database cannot reuse free pages while a snapshot is read, so it grows. Save the snapshot over a faster connection, or raise
@@ -60,6 +60,18 @@ internal static class LimitErrors
     public static EtcdError SnapshotTooSlow { get; } = new(
         StatusCode.Unavailable,
         "etcdserver: the snapshot was cut off, because it was read so slowly that the database took half of the space that was left below its quota");
+
+    /// <summary>
+    /// The write was applied. Then its previous values or ranges could not be read or sent, for the reason at the end. Do not repeat the write; read the
+    /// keys if you need them.
+    /// </summary>
+    public static EtcdError WriteAnswerLost(string cause) => new(StatusCode.Internal, $"etcdserver: the write was carried out, but its answer is lost: {cause}");
+
+    /// <summary>
+    /// A member has executed the request, with any writes that it chose. Then a proxy or the client could not take the answer, for the reason at the end.
+    /// Do not repeat the request; read the keys if you need them.
+    /// </summary>
+    public static EtcdError RequestAnswerLost(string cause) => new(StatusCode.Internal, $"the request was carried out, but its answer is lost: {cause}");
 
     /// <summary>
     /// A member or proxy has as many connections as fit, and this one is only for short calls. Nothing was executed. Use another member, or raise

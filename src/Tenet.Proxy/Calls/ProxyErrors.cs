@@ -6,7 +6,7 @@ namespace Tenet.Proxy.Calls;
 /// <summary>The refusals of the gRPC proxy.</summary>
 internal static class ProxyErrors
 {
-    /// <summary>The answer does not fit into the proxy's memory. Read in pages, or call a member directly. Do not repeat the writes of the request.</summary>
+    /// <summary>The answer does not fit into the proxy's memory. Read in pages, or call a member directly.</summary>
     public static EtcdError AnswerTooLarge(long bytes, long most) => new(
         StatusCode.ResourceExhausted,
         string.Create(CultureInfo.InvariantCulture, $"grpc-proxy: the request was executed, but its answer has {bytes} bytes and this proxy can hold {most}; ")

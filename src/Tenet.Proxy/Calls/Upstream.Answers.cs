@@ -73,13 +73,6 @@ internal sealed partial class Upstream
         return await BeginAsync(method, request, caller, account, cancellation);
     }
 
-    /// <summary>Gets an answer that the proxy needs whole. Its memory is reserved before it is received.</summary>
-    public async ValueTask<TResponse> CallWholeAsync<TRequest, TResponse>(
-        ClientMethod<TRequest, TResponse> method, TRequest request, Caller caller, CallAccount? account, CancellationToken cancellation)
-        where TRequest : class
-        where TResponse : class
-        => await WholeAsync(await BeginAsync(method, request, caller, account, cancellation), method.ResponseCodec, account, cancellation);
-
     /// <summary>Receives the rest of an answer, when there is memory for it.</summary>
     /// <exception cref="RefusalException">There will never be enough.</exception>
     public static async ValueTask<TResponse> WholeAsync<TResponse>(Answer<TResponse> answer, IMessageCodec<TResponse> codec, CallAccount? account, CancellationToken cancellation)

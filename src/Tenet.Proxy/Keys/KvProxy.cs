@@ -3,6 +3,7 @@ using Google.Protobuf.Collections;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Proxy.Calls;
 using Tenet.Proxy.Owning;
@@ -85,6 +86,7 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
         Answer<PutResponse> answer = await WriteAsync<PutResponse>([new KeyRange(request.Key, ByteString.Empty)], static response => response.Header, async () => leasing is null
             ? await AskAsync(KvMethods.Put, request, request.PrevKv, context)
             : new Answer<PutResponse>(await leasing.PutAsync(request, Caller.Of(context), context.Account, context.Cancellation)));
+        context.Account.Effect = CallEffect.Executed;
         return await StrippedAsync(answer, KvMethods.Put.ResponseCodec, static (prefix, response) => prefix.Strip(response), context);
     }
 
@@ -94,6 +96,7 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
         Answer<DeleteRangeResponse> answer = await WriteAsync<DeleteRangeResponse>([new KeyRange(request.Key, request.RangeEnd)], static response => response.Header, async () => leasing is null
             ? await AskAsync(KvMethods.DeleteRange, request, request.PrevKv, context)
             : new Answer<DeleteRangeResponse>(await leasing.DeleteRangeAsync(request, Caller.Of(context), context.Account, context.Cancellation)));
+        context.Account.Effect = CallEffect.Executed;
         return await StrippedAsync(answer, KvMethods.DeleteRange.ResponseCodec, static (prefix, response) => prefix.Strip(response), context);
     }
 
@@ -109,6 +112,7 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
             [.. written, .. compared],
             static response => response.Header,
             () => order is not null && IsReadOnly(request) ? order.InOrderAsync(AskOnceAsync, static answer => RevisionOf(answer, answer.Message?.Header), Discard) : AskOnceAsync());
+        context.Account.Effect = written.Count > 0 ? CallEffect.Executed : CallEffect.None;
         return await StrippedAsync(answer, KvMethods.Txn.ResponseCodec, static (prefix, response) => prefix.Strip(response), context);
 
         async ValueTask<Answer<TxnResponse>> AskOnceAsync() => leasing is null || written.Count == 0

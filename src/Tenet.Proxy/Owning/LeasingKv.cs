@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Tenet.Client.Calls.Methods;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
@@ -152,7 +153,12 @@ internal sealed class LeasingKv(Upstream upstream, LeasingKeys keys, OwnedKeys o
             try
             {
                 TxnRequest guarded = new() { Compare = { pending.Guards }, Success = { write.Success } };
-                response = await upstream.CallWholeAsync(KvMethods.Txn, guarded, caller, account, cancellation);
+                Answer<TxnResponse> answer = await upstream.BeginAsync(KvMethods.Txn, guarded, caller, account, cancellation);
+
+                // If a guard fails, the answer is small.
+                if (answer.Cursor is not null)
+                    account?.Effect = CallEffect.Executed;
+                response = await Upstream.WholeAsync(answer, KvMethods.Txn.ResponseCodec, account, cancellation);
                 isCertain = true;
             }
             finally

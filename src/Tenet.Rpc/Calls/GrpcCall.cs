@@ -137,7 +137,9 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
     public void Succeed() => _stream.Connection.Responses.Send(_stream, TakeAnswer(), [], s_succeeded);
 
     /// <summary>Turns what a handler threw into a status.</summary>
-    public EtcdError Judge(Exception failure)
+    public EtcdError Judge(Exception failure) => CauseOf(failure).After(Account.Effect);
+
+    private EtcdError CauseOf(Exception failure)
     {
         if (Account.ShedReason is { } shed && failure is RefusalException or OperationCanceledException or IOException)
             return shed;

@@ -32,7 +32,9 @@ internal sealed record GatewayExchange(
         return error;
     }
 
-    public static EtcdError WhatOf(Exception failure, GatewayCall call, ILog log)
+    public static EtcdError WhatOf(Exception failure, GatewayCall call, ILog log) => CauseOf(failure, call, log).After(call.Account.Effect);
+
+    private static EtcdError CauseOf(Exception failure, GatewayCall call, ILog log)
     {
         if (call.Account.ShedReason is { } shed && failure is RefusalException or OperationCanceledException or IOException)
             return shed;

@@ -121,7 +121,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
             if (call != Account || IsGone)
                 return;
             call.Failure = reason;
-            (ResponseField[]? fields, Http2Error reset) = connection.Requests.Application.EndOf(this, reason);
+            (ResponseField[]? fields, Http2Error reset) = connection.Requests.Application.EndOf(this, reason.After(call.Effect));
             connection.Responses.Cut(this, fields, reset);
             Abandon();
         }

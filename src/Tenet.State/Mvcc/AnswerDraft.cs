@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Foundation;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
@@ -9,7 +10,7 @@ namespace Tenet.State.Mvcc;
 
 /// <summary>
 /// Collects the reads of a request while it is executed. A few small keys are read at once. All other records are read afterwards, from a pinned
-/// view, so that neither the time nor the memory of the apply thread depends on them.
+/// view, so that neither the time nor the memory of the apply thread depends on them. A damaged record is left for afterwards too, where it fails only the call.
 /// </summary>
 /// <param name="store">The store.</param>
 /// <param name="view">The view of a read-only transaction; null on the apply thread.</param>
@@ -74,13 +75,23 @@ internal struct AnswerDraft(MvccStore store, PinnedView? view, WantedReads reads
             return false;
         if (!store.TryFind(view, key, before, out KeyVersion version))
             return true;
-        using BackendRead read = store.OpenRead(view);
-        ReadOnlySpan<byte> record = store.LoadRecord(read, version.Modified);
-        _bytesRead += record.Length;
-        if (_bytesRead > store.Limits.SmallBytes)
+        try
+        {
+            using BackendRead read = store.OpenRead(view);
+            if (read.IsLonger(version.Modified, store.Limits.SmallBytes - _bytesRead))
+                return false;
+            ReadOnlySpan<byte> record = store.LoadRecord(read, version.Modified);
+            _bytesRead += record.Length;
+            if (_bytesRead > store.Limits.SmallBytes)
+                return false;
+            found = KeyValue.Parser.ParseChecked(record);
+            return true;
+        }
+        catch (Exception damage) when (damage is CorruptionException or InvalidProtocolBufferException)
+        {
+            // The later read meets the damage again, and reports it.
             return false;
-        found = KeyValue.Parser.ParseChecked(record);
-        return true;
+        }
     }
 
     private void Defer(IMessage response, RangeRequest request, Revision before)

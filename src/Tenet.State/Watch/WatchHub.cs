@@ -195,7 +195,7 @@ public sealed partial class WatchHub : IMvccObserver
             return HasUnsynced;
         }
 
-        long end = ReadHistory(watchers, from, present);
+        long end = ReadOrBlame(watchers, from, present);
         bool anyLeft;
         lock (_lock)
         {
@@ -566,10 +566,30 @@ public sealed partial class WatchHub : IMvccObserver
         from = first.NextRevision;
         taken.Add(first);
         _unsynced.Remove(first);
-        _unsynced.RemoveBetween(from, from + RevisionsPerReplyMax - 1, WatchersPerPassMax, taken);
+        if (!first.ReadsAlone)
+            _unsynced.RemoveBetween(from, from + RevisionsPerReplyMax - 1, WatchersPerPassMax, taken);
         foreach (Watcher watcher in taken)
             watcher.State = WatcherState.Reading;
         return taken;
+    }
+
+    /// <summary>
+    /// <see cref="ReadHistory"/>, for which a damaged record ends only the streams that need it. The watchers of a failed pass each read alone from
+    /// then on, which shows whose record it is.
+    /// </summary>
+    private long ReadOrBlame(List<Watcher> watchers, long from, long present)
+    {
+        try
+        {
+            return ReadHistory(watchers, from, present);
+        }
+        catch (CorruptionException damage)
+        {
+            watchers.ForEach(static watcher => watcher.ReadsAlone = true);
+            if (watchers is [var only])
+                only.Stream.End(damage);
+            return from - 1;
+        }
     }
 
     /// <summary>Reads a page of the history and assigns its events to the watched ranges. Must not be called under the lock.</summary>

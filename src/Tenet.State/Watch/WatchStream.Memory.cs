@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Accounting;
 using Tenet.State.Mvcc;
 
@@ -26,7 +27,17 @@ public sealed partial class WatchStream : IWatchUsage
 
     private ReadLimits Limits => _hub.History.Store?.Limits ?? ReadLimits.Default;
 
+    /// <summary>The damage that has ended the stream; null if none has.</summary>
+    internal CorruptionException? Damage { get; private set; }
+
     List<(byte[] Key, long Lag)> IWatchUsage.Watchers() => _hub.LagsOf(this);
+
+    /// <summary>Ends the stream, because a watcher's events cannot be read. Its client can resume at another member.</summary>
+    internal void End(CorruptionException damage)
+    {
+        Damage = damage;
+        Dispose();
+    }
 
     /// <summary>Prepares a response from <see cref="TryDequeue"/> to be sent piece by piece.</summary>
     /// <returns>Null if the response is small and can be sent as it is.</returns>

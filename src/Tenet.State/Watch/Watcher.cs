@@ -57,6 +57,9 @@ internal sealed class Watcher(WatchStream stream, long id, WatchedRange range, l
     /// <summary>The watcher's position in the order of unsynced watchers; a new number each time it becomes unsynced.</summary>
     public long Turn { get; set; }
 
+    /// <summary>True after a catch-up pass with this watcher has met damage. Only the thread of the passes uses it.</summary>
+    public bool ReadsAlone { get; set; }
+
     /// <summary>The index in the range's list of synced watchers.</summary>
     public int Slot { get; set; }
 

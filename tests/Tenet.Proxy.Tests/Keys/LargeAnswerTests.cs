@@ -118,6 +118,17 @@ public sealed class LargeAnswerTests
         Assert.InRange(bed.Produced, 1, 2 * Mebibyte);
     }
 
+    [Fact]
+    public async Task A_write_whose_answer_is_lost_in_the_proxy_says_that_it_was_carried_out()
+    {
+        await using LargeAnswerServer bed = await LargeAnswerServer.StartAsync("team/");
+        bed.FailsAt = 8 * Mebibyte;
+        PutRequest put = new() { Key = ProxyBed.B("a"), PrevKv = true, Lease = 16 * Mebibyte };
+        CallException failure = await Assert.ThrowsAsync<CallException>(() => bed.Client.UnaryAsync(KvMethods.Put, put, CallOptions.None).WaitAsync(MaxWait));
+        Assert.Equal(StatusCode.Internal, failure.Code);
+        Assert.StartsWith("the request was carried out, but its answer is lost: ", failure.Message, StringComparison.Ordinal);
+    }
+
     private static async Task<ResponseBody> BeginAsync<TRequest, TResponse>(Channel caller, ClientMethod<TRequest, TResponse> method, TRequest request)
         where TRequest : class
         where TResponse : class

@@ -11,7 +11,7 @@ using Tenet.Rpc;
 
 namespace Tenet.Proxy.Tests.Support;
 
-/// <summary>A server that answers a range with as many bytes as its limit says, and counts them; a proxy in front of it; and a caller of the proxy.</summary>
+/// <summary>A server that answers a range or a put with as many bytes as its limit or lease says, and counts them; a proxy in front of it; and a caller of the proxy.</summary>
 internal sealed class LargeAnswerServer : IAsyncDisposable
 {
     private GrpcServer? _server;
@@ -39,8 +39,12 @@ internal sealed class LargeAnswerServer : IAsyncDisposable
             CursorHandler = (request, _) => ValueTask.FromResult(
                 request.Limit == 0 ? new Answer<RangeResponse>(new RangeResponse { Count = 7 }) : new Answer<RangeResponse>(null, new Filler(bed, request.Limit))),
         };
+        UnaryMethod<PutRequest, PutResponse> put = new(KvMethods.Put.Path, KvMethods.Put.RequestCodec, KvMethods.Put.ResponseCodec, static (_, _) => default)
+        {
+            CursorHandler = (request, _) => ValueTask.FromResult(new Answer<PutResponse>(null, new Filler(bed, request.Lease))),
+        };
         bed._server = await GrpcServer.StartAsync(
-            new GrpcServerOptions { Listeners = [new RpcListener("http://127.0.0.1:0")], Methods = [range], Metrics = new MetricRegistry(), Log = NoLog.Instance }, CancellationToken.None);
+            new GrpcServerOptions { Listeners = [new RpcListener("http://127.0.0.1:0")], Methods = [range, put], Metrics = new MetricRegistry(), Log = NoLog.Instance }, CancellationToken.None);
         bed._servers = new ClientInvoker(new TenetClientOptions { Endpoints = [bed._server.Urls[0]] });
         bed._proxy = await GrpcProxy.StartAsync(
             new GrpcProxyOptions { ListenUrl = "http://127.0.0.1:0", Namespace = prefix, ServerMetrics = static _ => Task.FromResult(ReadOnlyMemory<byte>.Empty) }, bed._servers);

@@ -1,6 +1,8 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
@@ -81,7 +83,7 @@ public sealed partial class KvService
         }
     }
 
-    /// <exception cref="Protocol.Errors.RefusalException">The caller may not read that.</exception>
+    /// <exception cref="RefusalException">The caller may not read that.</exception>
     private async ValueTask<AuthIdentity> AllowAsync(RangeRequest request, CallContext context)
     {
         AuthIdentity who = await _requests.Access.IdentifyAsync(context);
@@ -150,6 +152,21 @@ public sealed partial class KvService
         finally
         {
             _member.Metrics.ObserveRequest("ReadonlyTxn", success, trace.Elapsed);
+        }
+    }
+
+    /// <summary>Reads the records that the response of an applied entry lacks. A failure says what the entry has done, also to a caller without a transport.</summary>
+    private async ValueTask<Answer<T>> CompleteWriteAsync<T>(T response, PendingAnswer rest, CallContext context)
+        where T : class
+    {
+        try
+        {
+            return await CompleteAsync(response, rest, context);
+        }
+        catch (Exception failure) when (failure is CorruptionException or RefusalException)
+        {
+            RefusalException cause = failure as RefusalException ?? _requests.Stepped.Report((CorruptionException)failure);
+            throw cause.Error.After(context.Account.Effect).ToException();
         }
     }
 

@@ -85,7 +85,8 @@ public sealed partial class KvService
                 new LogField("response_revision", response.Header.Revision));
         }
 
-        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context) : new(response);
+        context.Account.Effect = CallEffect.Written;
+        return outcome.Pending is { } rest ? await CompleteWriteAsync(response, rest, context) : new(response);
     }
 
     internal async ValueTask<Answer<DeleteRangeResponse>> AnswerAsync(DeleteRangeRequest request, CallContext context)
@@ -108,7 +109,8 @@ public sealed partial class KvService
                 new LogField("response_revision", response.Header.Revision));
         }
 
-        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context) : new(response);
+        context.Account.Effect = response.Deleted > 0 ? CallEffect.Written : CallEffect.None;
+        return outcome.Pending is { } rest ? await CompleteWriteAsync(response, rest, context) : new(response);
     }
 
     internal async ValueTask<Answer<TxnResponse>> AnswerAsync(TxnRequest request, CallContext context)
@@ -127,7 +129,9 @@ public sealed partial class KvService
         _member.Metrics.ObserveRequest("Txn", true, trace.Elapsed);
         if (trace.IsSlow)
             LogSlowTransaction(in trace, readOnly: false, response);
-        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context) : new(response);
+
+        context.Account.Effect = HasWritten(response) ? CallEffect.Written : CallEffect.None;
+        return outcome.Pending is { } rest ? await CompleteWriteAsync(response, rest, context) : new(response);
     }
 
     /// <summary>
@@ -144,6 +148,18 @@ public sealed partial class KvService
         execution.Reader = context.Account;
         await _requests.Stepped.RunAsync(execution.Decide(), context);
         execution.CheckRevisions().ThrowIfRefused();
+    }
+
+    private static bool HasWritten(TxnResponse transaction)
+    {
+        for (int i = 0; i < transaction.Responses.Count; i++)
+        {
+            ResponseOp done = transaction.Responses[i];
+            if (done is { ResponsePut: not null } or { ResponseDeleteRange.Deleted: > 0 } || (done.ResponseTxn is { } nested && HasWritten(nested)))
+                return true;
+        }
+
+        return false;
     }
 
     private T Unwrap<T>(string kind, PendingRequest pending, ApplyOutcome result)

@@ -65,6 +65,8 @@ public sealed class WatchService
             await reading;
         }
 
+        if (stream.Damage is { } damage)
+            throw _reads.Report(damage);
         throw (_state.Stopping ? EtcdErrors.Stopped : EtcdErrors.WatchCanceled).ToException();
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
 using Tenet.State.Mvcc;
 using Tenet.State.Watch;
 
@@ -26,7 +27,19 @@ internal static class WholeAnswers
         where T : class
     {
         using AnswerCursor? cursor = answer.Cursor;
-        return cursor is null ? answer.Message! : decode(await cursor.DrainAsync(context.Cancellation));
+        try
+        {
+            return cursor is null ? answer.Message! : decode(await cursor.DrainAsync(context.Cancellation));
+        }
+        catch (RefusalException refusal)
+        {
+            throw refusal.Error.After(context.Account.Effect).ToException();
+        }
+        finally
+        {
+            // A lock or an election goes on after its write, and its later failures are its own.
+            context.Account.Effect = CallEffect.None;
+        }
     }
 
     private sealed class DrainingWriter(IResponseWriter<WatchReply> responses, CallAccount account) : ICursorWriter

@@ -32,6 +32,7 @@ internal static class RecipeErrors
     /// <summary>Converts the refusal of a recipe's operation into the error for the caller.</summary>
     public static RefusalException ToCaller(RefusalException refusal) =>
         refusal.Error.Code == StatusCode.Unknown || refusal.Error == EtcdErrors.Stopped || refusal.Error == EtcdErrors.ContextDeadlineExceeded
+        || LostAnswers.IsOne(refusal.Error.Code, refusal.Error.Message)
             ? refusal
             : OperationRefused(refusal.Error.Message).ToException();
 }
