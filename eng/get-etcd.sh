@@ -2,7 +2,7 @@
 # Puts real etcd, etcdctl and etcdutl, as Debian packages them, where tests and benchmarks look for them:
 #   DIR/sid        the newest 3.5 that Debian has
 #   DIR/trixie     3.5.16
-#   DIR/bookworm   etcdctl 3.4
+#   DIR/bookworm   etcd and etcdctl 3.4
 # Does nothing if they are there. Does not touch the machine's own package sources, and needs no root.
 #   usage: eng/get-etcd.sh [DIR]                  (default: TENET_ETCD_DIR, or ~/.cache/tenet-etcd)
 #   TENET_DEBIAN_MIRROR   another mirror          (default: the machine's own)
@@ -34,5 +34,5 @@ get() {
 get trixie 3.5 "etcd etcdctl etcdutl" trixie
 # When unstable moves on to 3.6, testing keeps the last 3.5 for a while, and stable keeps one for years.
 get sid 3.5 "etcd etcdctl etcdutl" "sid testing trixie"
-get bookworm 3.4 etcdctl bookworm
+get bookworm 3.4 "etcd etcdctl" bookworm
 echo "$dir"

@@ -19,7 +19,7 @@ native_budget=190
 etcd_dir=${TENET_ETCD_DIR:-~/.cache/tenet-etcd}
 tool compilers     /usr/bin/gcc
 tool linters       /usr/bin/shellcheck /usr/bin/pyflakes3
-tool etcd          "$etcd_dir" "$etcd_dir"/{sid,trixie,bookworm}/etcdctl
+tool etcd          "$etcd_dir" "$etcd_dir"/{sid,trixie,bookworm}/{etcd,etcdctl}
 tool clients       /usr/bin/{chromium,curl,nghttp,node,python3} "${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}/package-lock.json"
 tool client-suites ~/.cache/tenet-client-suites/{go/usr/bin/go,python,package-lock.json} /usr/bin/pytest-3
 tool spin          /usr/bin/{spin,gcc}
@@ -74,6 +74,7 @@ gate interop         100s  project=Interop needs='native etcd clients'
 gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Setup. .Tls. .Tools.' jit=slow
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
 long migration       120s  project=Interop needs='native etcd clients' tests=.MigrateTests.
+long old-etcd         90s  command=tests/old-etcd/run.sh needs='native etcd' reads=tests/old-etcd
 long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh

@@ -105,22 +105,12 @@ internal sealed class MemberCalls(Outgoing outgoing, Func<string, SslClientAuthe
             _hosts.TryRemove(name, out _);
             bool wasSent = failure is IOException
                 or HttpRequestException { HttpRequestError: not (HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError) };
-            return (null, Describe(failure, request.RequestUri), wasSent);
+            return (null, FailedCall.Describe(failure, request.RequestUri.OriginalString), wasSent);
         }
         catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
         {
-            return (null, failure.InnerException?.Message ?? "it takes too long to connect", false);
+            return (null, FailedCall.Describe(failure, request.RequestUri.OriginalString), false);
         }
-    }
-
-    private static string Describe(Exception failure, Uri url)
-    {
-        if (TlsAlerts.Find(failure) is { } alert)
-            return alert;
-        string text = failure.InnerException?.Message ?? failure.Message;
-        // With TLS 1.3, a server checks the client's certificate after the handshake, and may then just close the connection.
-        bool wasClosed = failure is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown };
-        return wasClosed && url.Scheme == Uri.UriSchemeHttps ? $"{text} Does the member want a client certificate?" : text;
     }
 
     private HttpMessageInvoker Connect(string host)

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Google.Protobuf;
+using Tenet.Foundation.Net;
 using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
 using Tenet.Peer.Serving;
@@ -197,12 +198,12 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
             bool isUnsent = failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
-            throw new PeerRequestException($"{url}: {failure.Message}", failure) { IsUnsent = isUnsent };
+            throw new PeerRequestException($"{url}: {FailedCall.Describe(failure, url.OriginalString)}", failure) { IsUnsent = isUnsent };
         }
         catch (OperationCanceledException failure) when (failure.InnerException is TimeoutException && !cancellation.IsCancellationRequested)
         {
             // The connect timeout has expired.
-            throw new PeerRequestException($"{url}: {failure.InnerException.Message}", failure) { IsUnsent = true };
+            throw new PeerRequestException($"{url}: {FailedCall.Describe(failure, url.OriginalString)}", failure) { IsUnsent = true };
         }
     }
 

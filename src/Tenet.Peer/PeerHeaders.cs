@@ -19,7 +19,7 @@ internal static class PeerHeaders
     /// <summary>Only Tenet sends it (docs/spec/histories.md).</summary>
     public const string History = "X-Tenet-History";
 
-    /// <summary>The oldest cluster version that this version supports. Members of 3.5 refuse any other value.</summary>
+    /// <summary>The provisional cluster version, which a new cluster may have. Members of 3.5 refuse any other value.</summary>
     public const string OldestCluster = "3.0.0";
 
     /// <summary>Adds the headers of this member.</summary>

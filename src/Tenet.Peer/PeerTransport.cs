@@ -31,6 +31,7 @@ public sealed class PeerTransport : IPeerTransport
     private readonly List<Task> _stopping = [];
     private PeerContext? _context;
     private PeerStanding? _announced;
+    private volatile bool _announcesVersion;
     private PeerLink[] _links = [];
     private RemoteLink[] _remotes = [];
     private ITimer? _watch;
@@ -65,9 +66,14 @@ public sealed class PeerTransport : IPeerTransport
     /// <summary>What the peer URLs answer before the member exists; null if nothing.</summary>
     internal PeerStanding? Announced => Volatile.Read(ref _context) is null ? Volatile.Read(ref _announced) : null;
 
+    /// <summary>True while <c>/version</c> is answered without a member.</summary>
+    internal bool AnnouncesVersion => Volatile.Read(ref _context) is null && _announcesVersion;
+
     IReadOnlyList<string> IPeerTransport.RemoteUrls => [.. Volatile.Read(ref _remotes).SelectMany(static remote => remote.Urls)];
 
     void IPeerTransport.Announce(PeerStanding standing) => Volatile.Write(ref _announced, standing);
+
+    void IPeerTransport.AnnounceVersion() => _announcesVersion = true;
 
     /// <inheritdoc/>
     public void Start(IPeerService local)

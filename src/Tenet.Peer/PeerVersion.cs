@@ -1,3 +1,5 @@
+using Tenet.Protocol.Versions;
+
 namespace Tenet.Peer;
 
 /// <summary>Decides which versions can communicate (docs/spec/consensus.md, 4.2). Only major and minor version count.</summary>
@@ -6,10 +8,6 @@ internal static class PeerVersion
     /// <summary>The version of a member without version headers.</summary>
     private static readonly Version Unsaid = new(2, 0, 0);
 
-    /// <summary>The oldest version that has both streams.</summary>
-    private static readonly Version OldestWithStreams = new(2, 1);
-
-    private static readonly Version OldestCluster = Version.Parse(PeerHeaders.OldestCluster);
     private static readonly Version Own = Version.Parse(Tenet.Server.MemberOptions.ServerVersion);
 
     /// <summary>Parses a header; false if it is not a version.</summary>
@@ -30,10 +28,7 @@ internal static class PeerVersion
     /// <summary>
     /// True if this member can communicate with a member of this version, which supports clusters from <paramref name="minCluster"/> on.
     /// </summary>
-    public static bool IsCompatible(Version server, Version minCluster) => Compare(server, OldestCluster) >= 0 && Compare(minCluster, Own) <= 0;
-
-    /// <summary>True if a member of this version supports streams.</summary>
-    public static bool HasStreams(Version server) => Compare(server, OldestWithStreams) >= 0;
+    public static bool IsCompatible(Version server, Version minCluster) => !OldestEtcd.IsOlder(server) && Compare(minCluster, Own) <= 0;
 
     /// <summary>
     /// True if a member of this version applies all requests exactly as this one does. Older patch versions of etcd have differences

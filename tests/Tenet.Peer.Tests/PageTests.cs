@@ -87,7 +87,7 @@ public sealed class PageTests : IAsyncLifetime
     [InlineData("/raft/snapshot", "POST")]
     public async Task An_incompatible_version_or_a_wrong_cluster_id_is_refused(string path, string method)
     {
-        Assert.Equal((412, "incompatible version\n"), await SendAsync(Request(method, path, version: "2.9.9")));
+        Assert.Equal((412, "incompatible version\n"), await SendAsync(Request(method, path, version: "3.4.23")));
         Assert.Equal((412, "incompatible version\n"), await SendAsync(Request(method, path, minCluster: "3.8.0")));
         Assert.Equal((412, "incompatible version\n"), await SendAsync(Request(method, path, version: null)));
         Assert.Equal((412, "cluster ID mismatch\n"), await SendAsync(Request(method, path, cluster: "1")));

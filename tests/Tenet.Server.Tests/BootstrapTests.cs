@@ -26,7 +26,7 @@ public sealed class BootstrapTests
     {
         using TestMember member = Founding();
         Assert.Equal(MemberIdentity.MemberId([Own], "etcd-cluster"), member.Member.Status.MemberId);
-        Assert.Equal(["members " + Second, "members " + Third], _peers.Asked);
+        Assert.Equal(["members " + Second, "members " + Third, "version " + Second, "version " + Third], _peers.Asked.Order(StringComparer.Ordinal));
         member.RunFor(TimeSpan.FromMilliseconds(50));
         Assert.Equal(3UL, member.Member.Status.AppliedIndex);
         Assert.Equal(["n1", "n2", "n3"], member.Member.Peers.Members.Members.Select(known => known.Name).Order());

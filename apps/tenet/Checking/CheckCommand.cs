@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Tenet.CommandLine;
 using Tenet.Hosting.Settings;
+using Tenet.Protocol.Versions;
 
 namespace Tenet.App.Checking;
 
@@ -63,7 +64,7 @@ internal static partial class CheckCommand
     private static List<MemberStart> StartsOf(string path, Remarks remarks)
     {
         if (File.Exists(Path.Combine(path, "cmdline")))
-            return [OfProcess(path)];
+            return [OfProcess(path, remarks)];
         string text = SettingsFile.Read(path);
         string first = text.Split('\n', StringSplitOptions.TrimEntries).FirstOrDefault(static line => line is [not ('#' or ';'), ..]) ?? "";
         if (first.Length == 0)
@@ -84,8 +85,12 @@ internal static partial class CheckCommand
         return new(["etcd", .. UnitWords.Split(variables.GetValueOrDefault("DAEMON_ARGS", ""))], variables);
     }
 
-    private static MemberStart OfProcess(string directory)
+    private static MemberStart OfProcess(string directory, Remarks remarks)
     {
+        string program = Path.Combine(directory, "exe");
+        remarks.KnowsProgram = File.Exists(program);
+        if (remarks.KnowsProgram && EtcdProgram.IsTooOld(program))
+            remarks.Obstacle($"this etcd is too old. {OldestEtcd.Advice}");
         Dictionary<string, string> variables = [];
         EnvironmentFile.Assign(variables, Words("environ"));
         return new(Words("cmdline"), variables) { ReadFile = path => SettingsFile.Read(Path.Join(directory, Path.IsPathRooted(path) ? "root" : "cwd", path)) };

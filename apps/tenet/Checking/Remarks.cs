@@ -1,4 +1,5 @@
 using Tenet.CommandLine;
+using Tenet.Protocol.Versions;
 
 namespace Tenet.App.Checking;
 
@@ -11,6 +12,9 @@ internal sealed class Remarks(string path)
 
     public bool HasUnknown => _all.Exists(static remark => remark.Level == "unknown");
 
+    /// <summary>True if the check has seen etcd's program.</summary>
+    public bool KnowsProgram { get; set; }
+
     public void Obstacle(string text) => _all.Add(("obstacle", text));
 
     public void Unknown(string text) => _all.Add(("unknown", text));
@@ -22,8 +26,9 @@ internal sealed class Remarks(string path)
         // The server may warn of what it also refuses. The refusal was added first, so it stays.
         foreach ((string level, string text) in _all.DistinctBy(static remark => remark.Text))
             yield return Line(level, text);
+        string version = KnowsProgram ? "" : $". etcd's version was not checked: it must be {OldestEtcd.Version} or later";
         if (!HasObstacle && !HasUnknown)
-            yield return Line("note", "Tenet accepts these settings. Certificates and data were not opened");
+            yield return Line("note", $"Tenet accepts these settings. Certificates and data were not opened{version}");
     }
 
     private string Line(string level, string text)

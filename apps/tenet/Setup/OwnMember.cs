@@ -86,7 +86,7 @@ internal sealed class OwnMember(Machine machine, CancellationToken cancellation)
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or NotSupportedException or UriFormatException or TrustException)
         {
-            return (false, failure.Message);
+            return (false, failure is HttpRequestException or TaskCanceledException ? FailedCall.Describe(failure, AddressOf(url).OriginalString) : failure.Message);
         }
     }
 }

@@ -1,3 +1,5 @@
+using Tenet.Protocol.Versions;
+
 namespace Tenet.Ctl.Migration;
 
 /// <summary>What the operator has asked for.</summary>
@@ -48,7 +50,7 @@ internal sealed class Assessment
     {
         get
         {
-            if (ClusterVersion < ClusterRules.Oldest)
+            if (ClusterVersion < OldestEtcd.Version)
                 return "";
             return _course.IsBack
                 ? "stop etcd, and start Tenet on the same data directory"

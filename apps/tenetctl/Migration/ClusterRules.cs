@@ -1,12 +1,12 @@
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Versions;
 
 namespace Tenet.Ctl.Migration;
 
 /// <summary>What keeps a cluster from changing its program, whichever member is next.</summary>
 internal static class ClusterRules
 {
-    public static readonly Version Oldest = new(3, 5);
-
+    private static readonly Version Oldest = OldestEtcd.Version;
     private static readonly Version Newest = new(3, 7);
 
     public static IEnumerable<Finding> Apply(MemberFacts[] members) =>

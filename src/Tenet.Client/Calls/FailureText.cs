@@ -11,7 +11,7 @@ namespace Tenet.Client.Calls;
 /// </summary>
 internal static class FailureText
 {
-    public const string TimedOut = "i/o timeout";
+    public const string TimedOut = FailedCall.TimedOut;
     public const string NoHandshake = "tls: first record does not look like a TLS handshake";
 
     private const string Closed = "EOF";
@@ -32,7 +32,7 @@ internal static class FailureText
     /// </summary>
     private static string? Known(Exception cause) => cause switch
     {
-        SocketException socket => OfSocket(socket),
+        SocketException socket => FailedCall.OfSocket(socket),
         ServerNotBelievedException or DialException or WebProxyException or FormatException => cause.Message,
         // Our own certificate checks use these texts too.
         AuthenticationException when cause.Message.StartsWith("tls: ", StringComparison.Ordinal) => cause.Message,
@@ -46,22 +46,5 @@ internal static class FailureText
             ? "tls: the program refused the server's certificate"
             : NoHandshake,
         _ => null,
-    };
-
-    private static string OfSocket(SocketException failure) => failure.SocketErrorCode switch
-    {
-        SocketError.ConnectionRefused => "connection refused",
-        // NotConnected: the connection was reset before its first use.
-        SocketError.ConnectionReset or SocketError.NotConnected => "connection reset by peer",
-        SocketError.Shutdown => "broken pipe",
-        SocketError.TimedOut => "connection timed out",
-        SocketError.HostUnreachable => "no route to host",
-        SocketError.NetworkUnreachable => "network is unreachable",
-        SocketError.AddressNotAvailable => "cannot assign requested address",
-        SocketError.AccessDenied => "permission denied",
-        SocketError.HostNotFound or SocketError.NoData => "no such host",
-        SocketError.TryAgain => "server misbehaving",
-        // Texts of the operating system.
-        _ => failure.Message,
     };
 }

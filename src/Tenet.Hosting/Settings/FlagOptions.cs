@@ -117,6 +117,7 @@ internal static class FlagOptions
             ArchiveKeyFile = flags.Text("backup-key-file") is { Length: > 0 } keyFile ? keyFile : null,
             ReadOnly = flags.Switch("read-only"),
             DowngradeCheckTime = flags.Duration("downgrade-check-time"),
+            DropsV2Keys = DropsV2Keys(flags),
             ForceNewCluster = flags.Switch("force-new-cluster"),
             HeartbeatInterval = TimeSpan.FromMilliseconds(flags.Unsigned("heartbeat-interval")),
             ElectionTimeout = TimeSpan.FromMilliseconds(flags.Unsigned("election-timeout")),
@@ -173,6 +174,8 @@ internal static class FlagOptions
             throw new FlagsRefusedException($"error setting up initial cluster: {ShownSettings.Reason(problem.Message, text)}");
         }
     }
+
+    public static bool DropsV2Keys(FlagValues flags) => flags.Text("v2-deprecation") is "write-only-skip-check" or "write-only-drop-data" or "gone";
 
     /// <summary>Adds the settings of automatic compaction.</summary>
     public static MemberOptions AutoCompaction(FlagValues flags, MemberOptions options)

@@ -115,7 +115,8 @@ internal static class FlagTable
         new("auto-compaction-retention", Text, "0",
             "Length of history to keep when compacting automatically: a duration such as 5m (a bare number means hours), or a number of revisions. 0 disables automatic compaction.")
             { Unit = TimeSpan.FromHours(1) },
-        new("v2-deprecation", Choice, "write-only", "Accepted for compatibility with etcd; has no effect.")
+        new("v2-deprecation", Choice, "write-only",
+            "A member refuses a directory of etcd that has keys of API version 2. With write-only-skip-check, write-only-drop-data or gone, it drops them.")
             { Choices = ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"] },
     ];
 

@@ -30,7 +30,7 @@ internal static class StartWarnings
     {
         if (flags.IsGiven("max-snapshots"))
             yield return "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.";
-        if (flags.IsGiven("v2-deprecation"))
+        if (flags.IsGiven("v2-deprecation") && !FlagOptions.DropsV2Keys(flags))
             yield return "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is enforced, ignoring user input.";
         foreach (Flag old in flags.OldNames)
         {

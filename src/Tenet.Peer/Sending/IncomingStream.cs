@@ -2,9 +2,11 @@ using System.Net;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Net;
 using Tenet.Foundation.Text;
 using Tenet.Foundation.Threads;
 using Tenet.Peer.Framing;
+using Tenet.Protocol.Versions;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.Server;
@@ -139,7 +141,7 @@ internal sealed class IncomingStream : IAsyncDisposable
         catch (Exception failure) when (failure is HttpRequestException or IOException || IsTimeout(failure))
         {
             _link.Urls.Unreachable(url);
-            _link.Activity.Deactivate("dial", _kind.Name(), failure is OperationCanceledException ? "i/o timeout" : failure.Message);
+            _link.Activity.Deactivate("dial", _kind.Name(), FailedCall.Describe(failure, url));
             // Not while the other stream is open, because messages in transit on it would look like a sign of life. That stream detects the
             // end of the process itself.
             if (_evidence.OnFailure(url, failure, _link.Urls.All) && !_link.MayReceive)
@@ -193,8 +195,17 @@ internal sealed class IncomingStream : IAsyncDisposable
     /// <summary>Null if the stream is open; otherwise the reason why the peer refused it.</summary>
     private async Task<string?> RefusalAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
-        if (!PeerVersion.TryParse(PeerHeaders.Find(response, PeerHeaders.ServerVersion), out Version version) || !PeerVersion.HasStreams(version))
+        if (!PeerVersion.TryParse(PeerHeaders.Find(response, PeerHeaders.ServerVersion), out Version version))
             return "unsupported stream type";
+        if (OldestEtcd.IsOlder(version))
+        {
+            // An answer without these headers comes from something else, such as a load balancer.
+            bool isPeer = PeerHeaders.Find(response, PeerHeaders.ServerVersion) is not null && PeerHeaders.Find(response, PeerHeaders.ClusterId) == HexId.Text(_context.Local.ClusterId);
+            if (isPeer)
+                _link.OnVersion(version);
+            return isPeer ? "incompatible version" : "unsupported stream type";
+        }
+
         if (IsFork(response))
             return PeerErrors.SenderForked.Message;
         switch (response.StatusCode)
@@ -264,11 +275,11 @@ internal sealed class IncomingStream : IAsyncDisposable
         {
             // The connection was closed abruptly, possibly by this side during a blocking read.
             _stopping.Token.ThrowIfCancellationRequested();
-            return attempt.Token.IsCancellationRequested ? "i/o timeout" : null;
+            return attempt.Token.IsCancellationRequested ? FailedCall.TimedOut : null;
         }
         catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
         {
-            return "i/o timeout";
+            return FailedCall.TimedOut;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Tenet.Foundation;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Net;
 using Tenet.Peer.Framing;
 using Tenet.Raft;
 using Tenet.Server.Messages;
@@ -105,7 +106,7 @@ internal sealed class OutgoingStream : IDisposable
         }
         catch (OperationCanceledException)
         {
-            problem = gone.IsCancellationRequested ? "the connection was closed" : "i/o timeout";
+            problem = gone.IsCancellationRequested ? "the connection was closed" : FailedCall.TimedOut;
         }
         catch (Exception failure) when (failure is IOException or InvalidOperationException)
         {

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Peer.Framing;
+using Tenet.Protocol.Versions;
 using Tenet.Raft;
 using Tenet.Server.Peers;
 
@@ -28,6 +29,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private int _openIncoming;
     private Version? _version;
     private volatile bool _confirmsRenewals;
+    private volatile bool _isTooOld;
 
     public PeerLink(PeerContext context, ulong memberId, IReadOnlyList<string> urls)
     {
@@ -81,8 +83,19 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Records the peer's version, which it sends on each stream.</summary>
     public void OnVersion(Version version)
     {
+        _isTooOld = OldestEtcd.IsOlder(version);
         if (version == Interlocked.Exchange(ref _version, version) || PeerVersion.AppliesAlike(version))
             return;
+        if (_isTooOld)
+        {
+            _context.Log.Error(
+                "remote peer is too old, and gets no Raft messages",
+                new("remote-peer-id", HexId),
+                new("remote-peer-server-version", version.ToString(3)),
+                new("next", OldestEtcd.Advice));
+            return;
+        }
+
         _context.Log.Warn(
             "remote peer applies some requests differently; mixed clusters need at least 3.5.33, 3.6.14 or 3.7.1",
             new("remote-peer-id", HexId),
@@ -98,6 +111,8 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Queues a message on an open connection until <see cref="Flush"/>. If all queues are full, it is dropped and reported.</summary>
     public void Send(Message message)
     {
+        if (_isTooOld)
+            return;
         OutgoingStream? stream = StreamFor(message);
         if (stream?.TrySend(message) ?? _pipeline.TrySend(message))
             return;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Peer.Sending;
 
@@ -84,13 +85,9 @@ internal sealed class PeerProber : IAsyncDisposable
             Measure(elapsed, answer.RootElement.GetProperty("Now").GetDateTimeOffset());
             return null;
         }
-        catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
+        catch (Exception failure) when (failure is not OperationCanceledException || !_stopping.IsCancellationRequested)
         {
-            return "i/o timeout";
-        }
-        catch (Exception failure) when (failure is not OperationCanceledException)
-        {
-            return failure.Message;
+            return FailedCall.Describe(failure, url);
         }
     }
 

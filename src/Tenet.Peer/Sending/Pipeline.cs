@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Threading.Channels;
 using Tenet.Foundation.Binary;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Net;
 using Tenet.Foundation.Text;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
@@ -79,14 +80,10 @@ internal sealed class Pipeline : IAsyncDisposable
             using HttpResponseMessage response = await _context.Requests.SendAsync(request, timeout.Token);
             problem = await PeerAnswer.ProblemAsync(response, _context, _hexId, url, timeout.Token);
         }
-        catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
-        {
-            problem = "i/o timeout";
-        }
-        catch (Exception failure) when (failure is not OperationCanceledException)
+        catch (Exception failure) when (failure is not OperationCanceledException || !_stopping.IsCancellationRequested)
         {
             // Catches all exceptions, because a sender task that ends is never restarted.
-            problem = failure.Message;
+            problem = FailedCall.Describe(failure, url);
         }
 
         if (problem is null)

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Net;
 using Tenet.Peer.Framing;
 using Tenet.Server.Peers;
 
@@ -124,13 +125,9 @@ internal sealed class SnapshotSender(PeerContext context, PeerLink link) : IAsyn
             timeout.CancelAfter(context.Options.ReadTimeout);
             return await PeerAnswer.ProblemAsync(response, context, link.HexId, url, timeout.Token);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
         {
-            return failure.InnerException?.Message ?? failure.Message;
-        }
-        catch (OperationCanceledException)
-        {
-            return "i/o timeout";
+            return FailedCall.Describe(failure, url);
         }
     }
 

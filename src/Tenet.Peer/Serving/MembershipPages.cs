@@ -5,6 +5,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Versions;
 using Tenet.Server.Errors;
 using Tenet.State.Members;
 
@@ -23,15 +24,11 @@ internal static class MembershipPages
         return MemberListAsync(http, peers.Local.Members.Members);
     }
 
-    public static Task VersionAsync(HttpContext http, PeerContext peers)
-    {
-        if (!HttpMethods.IsGet(http.Request.Method))
-            return Replies.WrongMethodAsync(http, "GET");
-        string cluster = peers.Local.Members.ClusterVersion?.ToString(3) ?? "not_decided";
-        string storage = peers.Local.StorageVersion ?? "unknown";
-        string body = $"{{\"etcdserver\":\"{peers.Local.AnnouncedVersion}\",\"etcdcluster\":\"{cluster}\",\"storage\":\"{storage}\"}}";
-        return Replies.BodyAsync(http, StatusCodes.Status200OK, Json, Encoding.UTF8.GetBytes(body));
-    }
+    public static Task VersionAsync(HttpContext http, PeerContext peers) =>
+        VersionAsync(http, peers.Local.AnnouncedVersion, peers.Local.Members.ClusterVersion, peers.Local.StorageVersion);
+
+    /// <summary>The answer of a start that waits. It names the lowest version, so that no leader raises the cluster's beyond what this member may want.</summary>
+    public static Task EarlyVersionAsync(HttpContext http) => VersionAsync(http, $"{OldestEtcd.Version}.0", cluster: null, storage: null);
 
     public static async Task DowngradeAsync(HttpContext http, PeerContext peers)
     {
@@ -94,6 +91,14 @@ internal static class MembershipPages
     private static Task MemberListAsync(HttpContext http, IReadOnlyList<ClusterMember> members)
     {
         string body = $"[{string.Join(',', members.Select(static member => Encoding.UTF8.GetString(MemberJson.Write(member))))}]\n";
+        return Replies.BodyAsync(http, StatusCodes.Status200OK, Json, Encoding.UTF8.GetBytes(body));
+    }
+
+    private static Task VersionAsync(HttpContext http, string server, Version? cluster, string? storage)
+    {
+        if (!HttpMethods.IsGet(http.Request.Method))
+            return Replies.WrongMethodAsync(http, "GET");
+        string body = $"{{\"etcdserver\":\"{server}\",\"etcdcluster\":\"{cluster?.ToString(3) ?? "not_decided"}\",\"storage\":\"{storage ?? "unknown"}\"}}";
         return Replies.BodyAsync(http, StatusCodes.Status200OK, Json, Encoding.UTF8.GetBytes(body));
     }
 }

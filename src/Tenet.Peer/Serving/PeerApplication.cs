@@ -46,6 +46,8 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
             return Probing.AnswerAsync(http, transport.Options.Clock);
         if (path == StandingPages.StandingPath)
             return StandingPages.StandingAsync(http, transport);
+        if (path == "/version" && transport.AnnouncesVersion)
+            return MembershipPages.EarlyVersionAsync(http);
         if (transport.Context is not { } peers)
         {
             http.Abort();

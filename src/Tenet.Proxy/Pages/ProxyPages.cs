@@ -57,7 +57,7 @@ internal sealed class ProxyPages(Upstream upstream, GrpcProxyOptions options, Me
         }
         catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException || (failure is OperationCanceledException && !request.Cancellation.IsCancellationRequested))
         {
-            log.Warn("failed to read the metrics of an etcd server", new LogField("error", failure.Message));
+            log.Warn("failed to read the metrics of an etcd server", new LogField("error", FailureText.Of(failure)));
             return EndpointReply.Error(500, "Internal server error");
         }
     }

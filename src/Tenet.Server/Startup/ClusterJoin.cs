@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Server.Peers;
+using Tenet.Server.Tasks;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Startup;
@@ -131,7 +132,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
 
     /// <summary>
     /// At least one other member must have decided on a cluster version that this one speaks, and none on another (docs/spec/consensus.md, 7.5).
-    /// Members that do not answer do not count: one of them may be down.
+    /// Members that do not answer do not count: one of them may be down. <see cref="OldPeerCheck"/> looks for members that are too old.
     /// </summary>
     private async Task<bool> SpeaksSameVersionAsync(PeerMembership cluster, MemberId self)
     {
@@ -143,7 +144,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
             "failed to reach the peer URL",
             HasClusterVersion);
         Version own = Version.Parse(MemberOptions.ServerVersion);
-        Version lowest = new(3, 0);
+        Version lowest = new(ClusterVersions.Provisional.Major, ClusterVersions.Provisional.Minor);
         Version highest = new(own.Major, own.Minor);
         foreach ((string url, PeerVersions answer) in answers)
         {

@@ -34,7 +34,8 @@ internal sealed class LoggedMembership(SnapshotFiles snapshots, WalSnapshot from
             return before;
         }
 
-        MembershipReplay replay = new(logged, ConfState, before);
+        // etcd 3.4 does not record the configuration with a snapshot.
+        MembershipReplay replay = new(logged, from.ConfState ?? new ConfState(logged.Voters, logged.Learners), before);
         foreach (Entry entry in entries)
         {
             if (entry.Index <= consistentIndex)

@@ -8,6 +8,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Tasks;
 using Tenet.State.Backends;
 using Tenet.State.Backends.Checkpoints;
 using Tenet.State.Members;
@@ -35,6 +36,34 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
 
     /// <summary>Deletes what a crash has left of files that were being written.</summary>
     public void RemoveLeftovers() => _snapshots.RemoveLeftovers();
+
+    /// <summary>Reads the members without changing a file.</summary>
+    /// <returns>Null if the cluster version rules out old members, or if the data is damaged. The recovery reports that.</returns>
+    public ClusterView? PeekAtOldCluster()
+    {
+        if (!environment.Files.FileExists(options.BackendPath))
+            return null;
+        try
+        {
+            DiskReading.BeforeOpening(environment.Files, options.BackendPath, largeBytes: 0);
+            using Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions { ReadOnly = true, LockTimeout = environment.BackendLockTimeout });
+            MemberStore stored = new(backend);
+            if (!ClusterVersions.MayHaveOldMembers(stored.Current.ClusterVersion))
+                return null;
+
+            // The database of a restored etcd 3.4 still lists the members of the snapshot's cluster.
+            IReadOnlyList<Entry> entries = WriteAheadLog.EntriesAfterSnapshot(environment.Files, options.EffectiveWalDirectory);
+            return new LoggedMembership(_snapshots, LastSnapshot(), NoLog.Instance).Correct(stored, entries, consistentIndex: ulong.MaxValue);
+        }
+        catch (TimeoutException failure)
+        {
+            throw Locked(failure);
+        }
+        catch (Exception damage) when (damage is CorruptionException or FileNotFoundException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Recovers a member from its log alone. The database's file is not touched.</summary>
     /// <param name="damage">Why the database cannot be used.</param>
@@ -116,6 +145,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     public RecoveredMember Restart()
     {
         WalSnapshot from = LastSnapshot();
+        RefuseV2Keys(from);
         bool existed = environment.Files.FileExists(options.BackendPath);
         string received = _snapshots.DatabasePath(from.Index);
         if (!existed && from.Index > 0 && !environment.Files.FileExists(received))
@@ -266,6 +296,25 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
 
     private static MemberStartException Damaged(string what) => new(what) { IsDatabaseLost = true };
 
+    private MemberStartException Locked(TimeoutException failure) => new($"database file ({options.BackendPath}) is locked by another process", failure);
+
+    /// <summary>
+    /// Tenet's next Raft snapshot would drop the keys of API version 2, and so would each etcd that gets it from Tenet. A directory that has Tenet's
+    /// own files is past that decision.
+    /// </summary>
+    private void RefuseV2Keys(WalSnapshot from)
+    {
+        string[] ownFiles = [DataFiles.History, DataFiles.Times, DataFiles.Journal];
+        if (options.DropsV2Keys || from.Index == 0 || ownFiles.Any(name => environment.Files.FileExists(Path.Combine(options.MemberDirectory, name))))
+            return;
+        if (_snapshots.Load([from]) is { } snapshot && V2StoreDocument.HasKeys(snapshot.Data))
+        {
+            throw new MemberStartException(
+                $"{options.MemberDirectory} has keys of etcd's API version 2, which Tenet would drop. Start etcd again, and follow \"v2 data\" in docs/migration.md. "
+                + "If nobody needs them, start Tenet with --v2-deprecation=write-only-drop-data");
+        }
+    }
+
     private Backend OpenBackend()
     {
         try
@@ -287,7 +336,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         }
         catch (TimeoutException failure)
         {
-            throw new MemberStartException($"database file ({options.BackendPath}) is locked by another process", failure);
+            throw Locked(failure);
         }
     }
 

@@ -7,6 +7,7 @@ using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.Server.Plans;
 using Tenet.Server.Telemetry;
+using Tenet.State.Members;
 using Tenet.Wal;
 
 namespace Tenet.Server.Startup;
@@ -27,6 +28,7 @@ namespace Tenet.Server.Startup;
 /// but old or of another cluster.</item>
 /// </list>
 /// <para>
+/// <see cref="OldPeerCheck"/> comes before the first step, or before a new log.
 /// Steps 2 to 4 repeat, because acting can bring news: a peer says that the ID has run, or building the key index meets a damaged page. Each piece of
 /// news leads to a worse state, so the loop ends. Nothing is taken from an earlier start but the time since the first failed one. So damage that has
 /// passed leaves no trace, and a disk that is mounted late is used. Data is only ever renamed, and only after the peers have a place for the member.
@@ -46,6 +48,7 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     private readonly MemberRecovery _recovery = new(options, environment, new WalMeter(metrics));
     private readonly StartMemory _memory = new(options, environment.Files);
     private readonly DamagedCopies _copies = new(options, environment);
+    private readonly OldPeerCheck _oldPeers = new(options, environment);
     private readonly IFileSystem _files = environment.Files;
     private RecoveredMember? _recovered;
     private ulong _process;
@@ -81,6 +84,7 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         try
         {
             PrepareDirectory();
+            await CheckLoggedPeersAsync();
             for (bool isExamined = false; ; isExamined = true)
             {
                 if (await StepAsync(isExamined) is { } outcome)
@@ -132,6 +136,15 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         DataDirectory.Prepare(options, environment);
         if (OperatingSystem.IsWindows())
             FileReplacement.Recover(_files, options.BackendPath);
+    }
+
+    /// <summary>A forced start removes all other members.</summary>
+    private async Task CheckLoggedPeersAsync()
+    {
+        if (options.ForceNewCluster || !HasLog || _recovery.PeekAtOldCluster() is not { } cluster)
+            return;
+        ulong self = LoggedNames.Read(_files, options).MemberId;
+        await _oldPeers.RunAsync(cluster.ClusterVersion, [.. cluster.Members.Where(member => member.Id != self)], isVoter: cluster.Voters.Contains(self));
     }
 
     private void Examine()
@@ -222,8 +235,8 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     // Act. Each method returns null if it has only changed the facts.
     private async Task<StartOutcome?> ActAsync(StartStep step) => step switch
     {
-        StartStep.Found => Take(await new ClusterFounding(options, environment).FoundAsync()),
-        StartStep.Join => Take(await new ClusterJoin(options, environment).JoinAsync()),
+        StartStep.Found => await TakeAsync(await new ClusterFounding(options, environment).FoundAsync()),
+        StartStep.Join => await TakeAsync(await new ClusterJoin(options, environment).JoinAsync()),
         StartStep.FollowPlan => await FollowPlanAsync(removedId: null),
         StartStep.Replace or StartStep.Begin => await BeginAnewAsync(step),
         StartStep.Halt when step == StartStep.Halt.Removed => await LeaveAsync(),
@@ -247,11 +260,12 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         TakeRecovered()?.Close();
         _copies.DeleteReport();
         _facts = _facts with { Log = LogState.None, Refusal = null, IsDatabaseDamaged = false };
-        return Take(await new PlannedStart(options, environment, environment.Plan!).RunAsync(removedId));
+        return await TakeAsync(await new PlannedStart(options, environment, environment.Plan!).RunAsync(removedId));
     }
 
-    private StartOutcome? Take(Placement placement)
+    private async Task<StartOutcome?> TakeAsync(Placement placement)
     {
+        await CheckNewPeersAsync(placement);
         if (placement is not Placement.HasRun lost)
             return Assemble(placement is Placement.NewLog begun ? _recovery.Begin(begun.Start) : _recovery.Restart());
         _damage = new MemberStartException($"{lost.Problem}, but its data directory has no log");
@@ -260,6 +274,15 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         Note(LogState.Lost, lost.Own);
         return null;
     }
+
+    /// <summary>A member that joins needs a majority of the others, so its own vote does not count. One that has lost its disk knows only URLs.</summary>
+    private Task CheckNewPeersAsync(Placement placement) => placement switch
+    {
+        Placement.NewLog { Start: var start } =>
+            _oldPeers.RunAsync(stored: null, [.. start.Founders.Concat(start.Remotes).Where(member => member.Id != start.MemberId)], isVoter: start.Founders.Count > 0),
+        Placement.HasRun lost => _oldPeers.RunAsync(stored: null, [.. lost.Own.PeerUrls.Select(static url => new ClusterMember(0, [url], IsLearner: true, "", []))], isVoter: true),
+        _ => Task.CompletedTask,
+    };
 
     private async Task<StartOutcome?> BeginAnewAsync(StartStep step)
     {

@@ -61,6 +61,20 @@ public static class V2StoreDocument
         }
     }
 
+    /// <summary>True if a document has keys or directories that clients of API version 2 have made. <see cref="Read"/> reports a malformed one.</summary>
+    internal static bool HasKeys(ReadOnlyMemory<byte> document)
+    {
+        try
+        {
+            using JsonDocument json = JsonDocument.Parse(document);
+            return json.RootElement.GetProperty("Root").GetProperty("Children").GetProperty("1").GetProperty("Children").EnumerateObject().MoveNext();
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException or KeyNotFoundException)
+        {
+            return false;
+        }
+    }
+
     private static ClusterMember ReadMember(ulong id, JsonElement node, string where)
     {
         string place = $"member {id:x} of {where}";

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Tenet.Protocol.Versions;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Tasks;
@@ -17,16 +18,23 @@ namespace Tenet.Server.Tasks;
 /// </remarks>
 internal static class ClusterVersions
 {
-    /// <summary>The version that a leader chooses while it cannot reach all members: etcd's oldest.</summary>
-    public static readonly Version Oldest = new(3, 0, 0);
+    /// <summary>The version that a leader chooses while it cannot reach all members, as etcd does. It says nothing about them.</summary>
+    public static readonly Version Provisional = new(3, 0, 0);
 
     /// <summary>What a new cluster begins with, and the lowest that a downgrade may lead to.</summary>
-    public static readonly Version First = new(3, 5, 0);
+    public static readonly Version First = Minor(OldestEtcd.Version);
 
     /// <summary>From here on members may have different limits for learners.</summary>
     public static readonly Version CountsLearnersByOption = new(3, 6, 0);
 
     private static readonly Version Own = Version.Parse(MemberOptions.ServerVersion);
+
+    /// <summary>True until a cluster version shows that no member is too old.</summary>
+    public static bool MayHaveOldMembers(Version? inForce) => inForce is null || OldestEtcd.IsOlder(inForce);
+
+    /// <summary>The refusal of a member that has found an etcd which its entries would end.</summary>
+    public static MemberStartException Beside(ClusterMember old, Version version) => new(
+        $"the member at {string.Join(',', old.PeerUrls)} runs etcd {version}. {OldestEtcd.Advice}. This member has proposed nothing: start etcd in its place");
 
     /// <summary>Whether an operator may ask for this cluster version.</summary>
     public static bool CanBeWanted(Version version) => Minor(version) >= First && Minor(version) <= Own;
@@ -53,8 +61,8 @@ internal static class ClusterVersions
     /// <returns>The version to be put in force; null to leave it as it is.</returns>
     public static Version? Decide(ClusterView cluster, Version? lowest, Version? wanted)
     {
-        if (lowest is null)
-            return cluster.ClusterVersion is null ? Oldest : null;
+        if (lowest is null || OldestEtcd.IsOlder(lowest))
+            return cluster.ClusterVersion is null ? Provisional : null;
         Version highest = Lower(Minor(lowest), wanted ?? First);
         if (cluster.ClusterVersion is not { } version)
             return highest;

@@ -45,7 +45,7 @@ internal sealed class MemberTasks
         CompactionPace pace = new(member.Options, data, space, requests.Commits);
         Compaction = new CompactionLoop(member, healing, environment.Completions, data.Store, data.Backend, pace, Timers.Signal, inboxes.ApplySignal.Set);
         Versions = new VersionLoop(
-            member, state, healing, environment.Files, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, Timers.Signal);
+            member, state, healing, environment.Files, environment.Peers, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, Timers.Signal);
         LeaderWatch = new LeaderWatch(member, state, environment.Completions);
         Timers.Add(Leases);
         Timers.Add(Compaction);

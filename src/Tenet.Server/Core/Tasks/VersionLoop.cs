@@ -3,6 +3,7 @@ using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Membershippb;
+using Tenet.Protocol.Versions;
 using Tenet.Server.Apply;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
@@ -31,6 +32,7 @@ internal sealed class VersionLoop : ITurn
     private readonly MemberStore _members;
     private readonly StorageMigration _storage;
     private readonly VersionSurvey _survey;
+    private readonly IPeerTransport _peers;
     private readonly Proposals _requests;
     private readonly WakeSignal _signal;
     private readonly long _interval;
@@ -51,6 +53,7 @@ internal sealed class VersionLoop : ITurn
         IEngineView state,
         IHealing healing,
         IFileSystem files,
+        IPeerTransport peers,
         PeerQuestions questions,
         MemberStore members,
         StorageVersions storage,
@@ -65,6 +68,7 @@ internal sealed class VersionLoop : ITurn
         _members = members;
         _storage = new StorageMigration(member.Options, member.Log, files, members, storage, apply);
         _survey = new VersionSurvey(member, questions, members);
+        _peers = peers;
         _requests = requests;
         _signal = signal;
         _interval = _member.Clock.TimestampsOf(Interval);
@@ -95,6 +99,7 @@ internal sealed class VersionLoop : ITurn
         bool surveyDue = Interlocked.Exchange(ref _surveyDue, 0) == 1 || due;
         if (due)
             _nextAt = now + _interval;
+        RefuseOldPeers();
         Publish(now);
         if (surveyDue)
             Ask();
@@ -141,6 +146,22 @@ internal sealed class VersionLoop : ITurn
         }
 
         return worked;
+    }
+
+    /// <summary>
+    /// Stops a member that meets an old etcd after its start, and before its first proposal: a leader of etcd would pass that on. A member that serves
+    /// goes on, and its transport keeps the old one out.
+    /// </summary>
+    private void RefuseOldPeers()
+    {
+        ClusterView cluster = _members.Current;
+        if (_published || _publishing is not null || _options.ForceNewCluster || !ClusterVersions.MayHaveOldMembers(cluster.ClusterVersion))
+            return;
+        foreach (ClusterMember other in cluster.Members)
+        {
+            if (_peers.VersionOf(other.Id) is { } version && OldestEtcd.IsOlder(version))
+                throw ClusterVersions.Beside(other, version);
+        }
     }
 
     /// <summary>Publishes this member's name and client URLs, retrying until it succeeds. Clients of other members learn of it this way.</summary>

@@ -60,6 +60,12 @@ public interface IPeerTransport
         // A transport that cannot be asked has nothing to show.
     }
 
+    /// <summary>Lets the peer URLs answer <c>/version</c> before <see cref="Start"/>, for peers that wait to hear that this member is no old etcd.</summary>
+    internal void AnnounceVersion()
+    {
+        // A transport that cannot be asked has nothing to show.
+    }
+
     /// <summary>Dials a member at this URL for as long as the membership lacks it.</summary>
     internal void Redirect(ulong memberId, string url)
     {
