@@ -131,7 +131,12 @@ internal sealed class ClientPort(World world, SeededRandom random, int number, C
         TaskCompletionSource<EtcdError?> status = new();
         Open<T>(target, head, request, arrived, responses.Add, status.SetResult).Limit(timeout);
         if (await status.Task is not { } error)
+        {
+            if (request is PutRequest)
+                world.Majority.OnPut(target);
             return responses;
+        }
+
         NoteRefusal(head.Token, error.Message);
         LimitChecker.Refused(world, target, request, error);
         return error;

@@ -25,6 +25,7 @@ internal static class CheckerNames
     public const string Features = "features";
     public const string Limits = "limits";
     public const string Probes = "probes";
+    public const string SoundMajority = "sound majority";
     public const string OptionalActions = "optional actions";
 
     /// <summary>No member ends or refuses to start unless its disk failed or it was removed.</summary>

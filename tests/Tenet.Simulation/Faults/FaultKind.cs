@@ -38,4 +38,5 @@ internal enum FaultKind
     SlowHandshakes,
     FrozenDisk,
     StarvedPool,
+    OtherPrograms,
 }

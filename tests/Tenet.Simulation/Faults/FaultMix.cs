@@ -81,6 +81,7 @@ internal sealed class FaultMix(World world, SeededRandom random)
         FaultKind.SlowHandshakes => new SlowHandshakes(world, own),
         FaultKind.FrozenDisk => new FrozenDisk(world, own),
         FaultKind.StarvedPool => new StarvedPool(world, own),
+        FaultKind.OtherPrograms => new OtherPrograms(world, own),
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };
 }

@@ -1,4 +1,3 @@
-using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Simulation.Worlds;
 
@@ -13,9 +12,7 @@ internal sealed class FullDisk(World world, SeededRandom random) : Fault(world, 
             return;
         long left = Random.Next(64 * 1024);
         Tell(member, $"{left} bytes of disk are left");
-        SimFileSystem disk = member.Disks.Log is { } log && Random.Chance(0.5) ? log : member.Disk;
-        disk.CapacityBytes = disk.OccupiedBytes + left;
-        member.Process!.DiskFailed = true;
+        member.FillDisk(member.Disks.Log is not null && Random.Chance(0.5) ? Volumes.Log : Volumes.Data, left);
         Later(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8), member.FreeDisks);
     }
 }

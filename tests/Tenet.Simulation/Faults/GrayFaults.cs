@@ -116,3 +116,24 @@ internal sealed class StarvedPool(World world, SeededRandom random) : GrayFault(
         return victim.Process.FeedPool;
     }
 }
+
+/// <summary>Other programs take a part of the reserve on one or several machines. Unlike <see cref="FullDisk"/>, they leave enough for a member to run on.</summary>
+internal sealed class OtherPrograms(World world, SeededRandom random) : GrayFault(world, random, FaultKind.OtherPrograms)
+{
+    public static long DrawLeft(SeededRandom random) => random.Logarithmic(256 << 10, FeaturePlan.DiskReserve);
+
+    protected override Action? Strike(SimMember victim)
+    {
+        Volumes volume = Random.Chance(0.2) ? Volumes.Log : Volumes.Data;
+        double others = Random.Chance(0.6) ? 0 : 0.6;
+        SimMember[] machines = [.. World.Members.Where(machine => machine == victim || Random.Chance(others))];
+        foreach (SimMember machine in machines)
+        {
+            long left = DrawLeft(Random);
+            machine.FillDisk(volume, left);
+            Tell(machine, $"other programs leave {left} bytes of disk");
+        }
+
+        return () => Array.ForEach(machines, static machine => machine.FreeDisks());
+    }
+}

@@ -41,6 +41,10 @@ internal enum FeatureEvent
     FailedDials,
     SlowHandshakes,
     FailedReadiness,
+    DiskHandOvers,
+
+    /// <summary>Puts that a member has acknowledged while its own disk was full and a majority was sound.</summary>
+    PutsAtFullMembers,
 
     /// <summary>Runs in which an optional action was taken beside a lasting defect.</summary>
     ActionsBesideDefects,

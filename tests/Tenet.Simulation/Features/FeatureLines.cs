@@ -18,6 +18,7 @@ internal static class FeatureLines
         ("starting auto periodic compaction", FeatureEvent.CompactionsByAge),
         ("upkeep defragments", FeatureEvent.Defragmentations),
         ("the disk is full; raising alarm", FeatureEvent.DiskAlarms),
+        ("the disk of this member is full; handing over", FeatureEvent.DiskHandOvers),
         ("a follower has a higher priority", FeatureEvent.PriorityHandOvers),
         ("adding a planned member", FeatureEvent.PlannedJoins),
         ("removing a member that the cluster should not have", FeatureEvent.PlannedRemovals),
@@ -31,6 +32,8 @@ internal static class FeatureLines
             if (!message.StartsWith(start, StringComparison.Ordinal))
                 continue;
             world.Features.Add(what);
+            if (what == FeatureEvent.DiskAlarms)
+                world.Majority.OnDiskTrouble(process.Machine, "raises NOSPACE");
             if (what is not (FeatureEvent.EarlyCompactions or FeatureEvent.CompactionsByAge))
                 continue;
 

@@ -33,10 +33,10 @@ internal enum Feature
 /// <summary>The features and gray faults of an ordinary seed. It has a generator of its own, so that a seed means the same in everything else.</summary>
 internal sealed record FeaturePlan
 {
-    private const int MachinesMax = 8;
-
     /// <summary>What a member keeps free on a small disk.</summary>
-    private const int DiskReserve = 4 << 20;
+    public const int DiskReserve = 4 << 20;
+
+    private const int MachinesMax = 8;
 
     public required IReadOnlyList<Feature> On { get; init; }
 
@@ -74,10 +74,10 @@ internal sealed record FeaturePlan
         double share = random.Next(5) switch { 0 => 0.1, 4 => 0.8, _ => 0.35 };
         double grayShare = random.Next(4) switch { 0 => 0, 3 => 0.6, _ => 0.25 };
         Feature[] on = [.. Enum.GetValues<Feature>().Where(feature => feature < Feature.Archive && random.Chance(share))];
-        return new FeaturePlan
+        FeaturePlan plan = new()
         {
             On = on,
-            Faults = [.. Enum.GetValues<FaultKind>().Where(kind => kind >= FaultKind.BrokenLink && random.Chance(grayShare))],
+            Faults = [.. Enum.GetValues<FaultKind>().Where(kind => kind is >= FaultKind.BrokenLink and < FaultKind.OtherPrograms && random.Chance(grayShare))],
             HasDefect = random.Chance(0.6),
             IsAuditStrict = random.Chance(0.5),
             ClientsCompact = random.Chance(0.3) || !on.Contains(Feature.Upkeep),
@@ -88,6 +88,9 @@ internal sealed record FeaturePlan
             Hoard = (Hoard)random.Next(4),
             FillsAmongFaults = random.Chance(0.6),
         };
+
+        // Drawn last, so that the seeds which tests name keep the rest of their plans.
+        return random.Chance(0.3) ? plan with { Faults = [.. plan.Faults, FaultKind.OtherPrograms] } : plan;
     }
 
     /// <summary>Quota and memory are far below what the flags allow, so that the little data of a run reaches them.</summary>

@@ -29,6 +29,8 @@ internal sealed class LimitChecker(SimProcess process)
             return;
         if (request is CompactionRequest or DefragmentRequest or LeaseRevokeRequest or AuthUserDeleteRequest or AuthRoleRevokePermissionRequest or AuthenticateRequest or AlarmRequest)
             world.Fail(new Violation(CheckerNames.Limits, $"{machine.Name} refuses a {request.GetType().Name}: {error.Message}"));
+        if (error == LimitErrors.DiskIsFull)
+            world.Majority.OnDiskTrouble(machine, $"refuses a {request.GetType().Name}");
         world.Features.Add(FeatureEvent.MemoryRefusals, error == LimitErrors.StateIsFull);
         world.Features.Add(FeatureEvent.DiskRefusals, error == LimitErrors.DiskIsFull);
         world.Features.Add(FeatureEvent.NoSpaceRefusals, error == EtcdErrors.NoSpace);

@@ -208,9 +208,19 @@ internal sealed class SimMember
 
     public void UseDisks(SimDisks disks) => Replace(disks, goesDown: true);
 
+    /// <summary>Other programs take the disk that has this volume, but for so many bytes. The member may stop then.</summary>
+    public void FillDisk(Volumes volume, long left)
+    {
+        SimFileSystem disk = volume == Volumes.Log ? Disks.Log ?? Disk : Disk;
+        (disk.CapacityBytes, disk.ForeignBytes) = (disk.OccupiedBytes + left, 1L << 30);
+        Process?.DiskFailed = true;
+    }
+
     /// <summary>Its disks have their whole size again.</summary>
     public void FreeDisks()
     {
+        Disk.ForeignBytes = 0;
+        Disks.Log?.ForeignBytes = 0;
         Disk.CapacityBytes = DiskBytes;
         Disks.Log?.CapacityBytes = long.MaxValue;
     }

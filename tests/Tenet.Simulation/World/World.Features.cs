@@ -16,6 +16,8 @@ internal sealed partial class World
     /// <summary>Null unless the members follow a plan.</summary>
     public PlannedCluster? Planned { get; }
 
+    public MajorityChecker Majority => field ??= new(this);
+
     private FeatureChecker FeatureChecker => field ??= new(this);
 
     private void SetUpFeatures()
@@ -30,6 +32,7 @@ internal sealed partial class World
             Require(SetUpMax, "quota", Repeated(async () => await Operator.AskAsync<QuotaList>(_members[0], Load.Tenant.Quota) is not null));
         if (Plan.Has(Feature.Quotas) || Plan.Has(Feature.Upkeep) || Plan.Has(Feature.TightMemory))
             Load.Start(Load.Tenant.RunAsync);
+        Majority.Begin();
         if (features.HasDefect && (Plan.Has(Feature.Priorities) || Plan.Has(Feature.Upkeep) || Planned is not null))
         {
             Phase("defect");

@@ -37,6 +37,9 @@ public sealed class SimFileSystem : IFileSystem
     /// <summary>The capacity of the disk in bytes. Writes and reservations beyond it fail as on a full disk and change nothing.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
+    /// <summary>What the files of other programs take of the volume. It is no part of <see cref="CapacityBytes"/>.</summary>
+    internal long ForeignBytes { get; set; }
+
     /// <summary>The space used by files that have a name, in bytes.</summary>
     public long OccupiedBytes
     {
@@ -78,7 +81,7 @@ public sealed class SimFileSystem : IFileSystem
 
             var root = (SimDirectory)Visit(_root);
             root.MakeDurable();
-            return new SimFileSystem(root) { CapacityBytes = CapacityBytes };
+            return new SimFileSystem(root) { CapacityBytes = CapacityBytes, ForeignBytes = ForeignBytes };
         }
     }
 
@@ -106,7 +109,7 @@ public sealed class SimFileSystem : IFileSystem
 
             SimDirectory? CopyDirectory(SimDirectory? directory) => directory is null ? null : (SimDirectory)Copy(directory);
 
-            SimFileSystem clone = new((SimDirectory)Copy(_root)) { CapacityBytes = CapacityBytes };
+            SimFileSystem clone = new((SimDirectory)Copy(_root)) { CapacityBytes = CapacityBytes, ForeignBytes = ForeignBytes };
             foreach (DirectoryChange change in _pending)
             {
                 SimNode? node = change.Node is null ? null : Copy(change.Node);
