@@ -128,6 +128,12 @@ public sealed record Heartbeat(ulong To, ulong From, ulong Term, ulong Commit, R
 {
     /// <inheritdoc/>
     public override MessageType Type => MessageType.MsgHeartbeat;
+
+    /// <summary>What the disks of a majority can still take, if that is little (docs/spec/fitness.md). Raft ignores it, here and in etcd.</summary>
+    internal ulong? SpareBytes { get; init; }
+
+    /// <summary>True while a new leader cannot tell that yet.</summary>
+    internal bool IsSpareUnknown { get; init; }
 }
 
 /// <summary>The answer to a <see cref="Heartbeat"/>.</summary>
@@ -152,6 +158,9 @@ public sealed record HeartbeatResponse(ulong To, ulong From, ulong Term, ReadOnl
 
     /// <summary>The members to which it is not connected both ways.</summary>
     internal IReadOnlyList<ulong> Unconnected { get; init; } = [];
+
+    /// <summary>What its disk can still take, if that is little.</summary>
+    internal ulong? SpareBytes { get; init; }
 }
 
 /// <summary>A request to make <paramref name="From"/> the leader; any member may send it on that member's behalf.</summary>

@@ -1,4 +1,6 @@
 """Members on the loopback interface of this network namespace, each with a volume of its own."""
+import contextlib
+import http.client
 import os
 import random
 import shutil
@@ -60,6 +62,9 @@ class Member:
     def enlarge(self, added_bytes):
         sh(f"mount -o remount,size={shutil.disk_usage(self.volume).total + added_bytes} '{self.volume}'")
 
+    def fill(self, leaving):
+        sh(f"fallocate -l {shutil.disk_usage(self.volume).free - leaving} '{self.volume}/other'")
+
     def start(self):
         peers = ",".join(f"{member}={member.peer_url}" for member in self.cluster.members)
         with self.log.open("ab") as log:
@@ -109,6 +114,11 @@ class Member:
     def status(self):
         return pb.StatusResponse.FromString(self.call("Maintenance/Status", b""))
 
+    def is_ready(self):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=self.cluster.wait_seconds)) as connection:
+            connection.request("GET", "/readyz")
+            return connection.getresponse().status == 200
+
     def takes_writes(self):
         try:
             self.call("KV/Put", pb.PutRequest(key=b"probe", value=b"1"))
@@ -141,6 +151,12 @@ class Cluster:
             member.start()
         for member in self.members:
             member.connect()
+
+    def wait_until(self, what, condition):
+        end = now() + self.wait_seconds
+        while not condition():
+            assert now() < end, f"waited in vain until {what}"
+            time.sleep(0.1)
 
     def require_logins(self):
         self.password, tool = "secret", f"tenetctl --endpoints={self.members[0].address}"

@@ -15,7 +15,7 @@ MEMORY = Limit("fill the memory limit", ["--memory-limit=64MiB"])
 # Long names of bystanders take more than half, so that small records fill the rest sooner.
 LITTLE_MEMORY = MEMORY._replace(bystander_bytes=2600)
 QUOTA = Limit("database space exceeded", [f"--quota-backend-bytes={8 * MIB}"])
-# Two segments of the log take 122 MiB. A member that the others' writes fill raises NOSPACE.
+# Two segments of the log take 122 MiB. A majority that the others' writes fill raises NOSPACE.
 DISK = Limit("disk of this member is full|database space exceeded", disk_mebibytes=180)
 PREFIX_QUOTA = Limit("prefix quota exceeded")
 
@@ -172,23 +172,59 @@ def one_role(limit, flood, steps, cluster):
     assert all(member.takes_writes() for member in cluster.members)
 
 
-def small_follower(flood, steps, cluster):
-    """Neither the flood nor the person calls the member with the small disk."""
-    *large, small = cluster.members
+def mount_small(cluster, small):
     for member in cluster.members:
-        member.mount(DISK.disk_mebibytes if member is small else 2048)
+        member.mount(DISK.disk_mebibytes if member in small else 2048)
     cluster.start()
     cluster.add_bystanders(DISK.bystanders)
 
-    def make_it_follow():
-        if (status := small.status()).leader == status.header.member_id:
-            Person(cluster).run(f"tenetctl move-leader {large[0].status().header.member_id:x}")
 
-    def way_out(_):
-        make_it_follow()
-        Person(cluster, large).free_space()
-    make_it_follow()
-    twice(cluster, large, DISK, flood, steps, way_out)
+def small_majority(flood, steps, cluster):
+    """Neither the flood nor the person calls the members with the small disks."""
+    large, *small = cluster.members
+    mount_small(cluster, small)
+    twice(cluster, [large], DISK, flood, steps, lambda _: Person(cluster, [large]).free_space())
+
+
+def small_leader(flood, cluster):
+    """The flood goes through all members, into the reserve of the small disk."""
+    small, *large = cluster.members
+    mount_small(cluster, [small])
+    person = Person(cluster, [small])
+    Person(cluster).run(f"tenetctl move-leader {small.status().header.member_id:x}")
+    while small.is_ready():
+        require_accepted(cluster.members, flood, 12)
+    require_accepted(cluster.members, flood, 12)
+    cluster.wait_until("a large member leads", lambda: small.status().leader != small.status().header.member_id)
+    assert all(member.is_ready() for member in large)
+    assert f"The disk of {small} is full" in Person(cluster, large).attempt("tenetctl status").stdout
+    person.raise_limit()
+    cluster.wait_until("the member is ready", small.is_ready)
+
+
+def other_files(flood, cluster):
+    """They take all but a part of the reserve. Deleting keys would let writes through, and still nobody is told to."""
+    start(cluster, DISK._replace(disk_mebibytes=600))
+    require_accepted(cluster.members, flood, 800)
+    for member in cluster.members:
+        member.fill(leaving=50 * MIB)
+    cluster.wait_until("writes are refused", lambda: not cluster.members[0].takes_writes())
+    assert all(member.is_ready() for member in cluster.members)
+    for advice in Person(cluster).run("tenetctl usage"), Person(cluster).attempt("tenetctl status").stdout:
+        assert "Other files take" in advice and not re.search(" del |delete those|delete keys", advice), advice
+    for member in cluster.members:
+        (member.volume / "other").unlink()
+    cluster.wait_until("writes are accepted", lambda: all(member.takes_writes() for member in cluster.members))
+
+
+def blocks_for_root(flood, steps, cluster):
+    """df shows no free space, and root may write 100 MiB. The member takes what is beyond its reserve, and no more."""
+    member, = cluster.members
+    start(cluster, DISK._replace(ext4=True, disk_mebibytes=2048))
+    member.fill(leaving=0)
+    require_accepted([member], flood, 100)
+    fill([member], DISK, flood, steps)
+    cluster.crash()
 
 
 def gibibyte(cluster):
@@ -240,7 +276,10 @@ story("disk-logins", OTHERS, freed, DISK._replace(logins=True), *LARGE_VALUES)
 story("disk-plain-del", ALL[:2], deleted_at_once, DISK, *LONG_KEYS)
 story("disk-raised", ALL[:2], raised, DISK, keys(10, value_bytes=100 * KIB), 2000)
 story("disk-deletions", ALL[2:], many_deletions, DISK, *LONG_KEYS)
-story("disk-follower", ALL[2:], small_follower, *LARGE_VALUES)
+story("disk-majority", ALL[2:], small_majority, *LARGE_VALUES)
+story("disk-minority", ALL[2:], small_leader, LARGE_VALUES[0])
+story("disk-other-files", SOME, other_files, LARGE_VALUES[0])
+story("disk-root", ALL[:1], blocks_for_root, *LARGE_VALUES)
 story("disk-one-key", ALL, rewritten, DISK._replace(disk_mebibytes=300), history(1, MIB), 400)
 
 story("gibibyte", ALL[1:2], gibibyte)

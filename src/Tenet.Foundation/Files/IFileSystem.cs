@@ -50,6 +50,9 @@ public interface IFileSystem
     /// <summary>The names in a directory that begin with a prefix, in any order. In a large directory that is cheaper than all names.</summary>
     internal IEnumerable<string> List(string directory, string prefix) => List(directory).Where(name => name.StartsWith(prefix, StringComparison.Ordinal));
 
-    /// <summary>The bytes that can still be written in an existing directory; null if the file system does not say.</summary>
-    internal long? FreeBytes(string directory) => null;
+    /// <summary>The volume of an existing directory; null if the file system does not say.</summary>
+    internal VolumeSpace? SpaceOf(string directory) => null;
+
+    /// <summary>The bytes that this process can still write in an existing directory; null if the file system does not say.</summary>
+    internal sealed long? FreeBytes(string directory) => SpaceOf(directory)?.Free;
 }

@@ -63,19 +63,7 @@ public sealed class OsFileSystem : IFileSystem
             ShouldIncludePredicate = (ref FileSystemEntry entry) => entry.FileName.StartsWith(prefix, StringComparison.Ordinal),
         };
 
-    long? IFileSystem.FreeBytes(string directory)
-    {
-        try
-        {
-            // Some FUSE and network file systems report zero for all sizes.
-            DriveInfo volume = new(Path.GetFullPath(directory));
-            return volume.TotalSize > 0 ? volume.AvailableFreeSpace : null;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
-        }
-    }
+    VolumeSpace? IFileSystem.SpaceOf(string directory) => VolumeSpace.Of(directory);
 
     /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(path);

@@ -28,7 +28,7 @@ internal static class LimitErrors
         StatusCode.ResourceExhausted,
         "etcdserver: this member has no space to record the deletion: compact the history first, with 'tenetctl compaction --physical now'");
 
-    /// <summary>The rest of the disk is kept for deletions and compactions. Nothing was written. Writes are accepted again as soon as there is space.</summary>
+    /// <summary>No majority has space, and the rest of the disk is kept for deletions and compactions. Nothing was written. Writes go on as soon as there is space.</summary>
     public static EtcdError DiskIsFull { get; } = new(
         StatusCode.ResourceExhausted,
         "etcdserver: the disk of this member is full: enlarge it, or run 'tenetctl usage' for the commands that free space");

@@ -18,6 +18,9 @@ internal ref struct MessageFields
     public ulong? RejectHint;
     public ReadOnlyMemory<byte> Context;
 
+    /// <summary>In heartbeats and their responses. The field has one byte more, because etcd 3.5 writes 0 for nothing.</summary>
+    private readonly ulong? SpareBytes => LogTerm > 0 ? LogTerm - 1 : null;
+
     /// <summary>The fields that this message assigns (docs/spec/consensus.md, 1.1.1).</summary>
     public static MessageFields Of(Message message)
     {
@@ -59,12 +62,15 @@ internal ref struct MessageFields
             case Heartbeat heartbeat:
                 fields.Commit = heartbeat.Commit;
                 fields.Context = heartbeat.Context;
+                fields.LogTerm = heartbeat.SpareBytes + 1;
+                fields.Reject = heartbeat.IsSpareUnknown ? true : null;
                 break;
             case HeartbeatResponse response:
                 fields.Context = response.Context;
                 fields.Reject = response.IsUnfit ? true : null;
                 fields.RejectHint = response.Priority > 0 ? response.Priority : null;
                 fields.Index = response.Delay > 0 ? response.Delay : null;
+                fields.LogTerm = response.SpareBytes + 1;
                 fields.Entries = response.Unconnected.Count == 0 ? [] : response.Unconnected.Select(static id => new Entry { Index = id }).ToArray();
                 break;
             case TimeoutNow { IsChoice: true }:
@@ -105,12 +111,13 @@ internal ref struct MessageFields
             MessageType.MsgVoteResp or MessageType.MsgPreVoteResp => new VoteResponse(
                 To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false),
             MessageType.MsgSnap => new InstallSnapshot(To, From, term, Snapshot ?? Raft.Snapshot.Empty),
-            MessageType.MsgHeartbeat => new Heartbeat(To, From, term, Commit ?? 0, Context),
+            MessageType.MsgHeartbeat => new Heartbeat(To, From, term, Commit ?? 0, Context) { SpareBytes = SpareBytes, IsSpareUnknown = Reject ?? false },
             MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context)
             {
                 IsUnfit = Reject ?? false,
                 Priority = RejectHint ?? 0,
                 Delay = index,
+                SpareBytes = SpareBytes,
                 Unconnected = Entries.Count == 0 ? [] : Entries.Select(static entry => entry.Index).ToArray(),
             },
             MessageType.MsgTransferLeader => new TransferLeader(To, From, term),

@@ -118,7 +118,7 @@ internal sealed class MemberCore
     [
         new ConsensusRules(Local, State, Environment.Peers, Data.Members),
         new HealingRules(Local.Options, State, Healing, Engine.Healing.Peers, Engine.Votes, Engine.Copies, Data),
-        new SpaceRules(Local, Data, Space, SpaceReports, Engine.Applying),
+        new SpaceRules(Local, State, Data, Space, SpaceReports, Engine.Applying),
         new DiskRules(Local.Options, Environment),
         new MemoryRules(Local, Usage, Requests),
         Tasks.Failures,

@@ -55,7 +55,7 @@ internal sealed class MemberEngine
         IsRestart = recovered.Founders.Count == 0 && recovered.Remotes.Count == 0;
 
         Data = MemberData.Open(member, Environment, () => State.Term, Usage.Budget, Memory, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
-        Space = new SpaceMeter(member, Data, Healing);
+        Space = new SpaceMeter(member, State, Data, Healing);
         Data.Quota.ExemptBytes = () => Space.ExemptPageBytes;
         Requests = new MemberRequests(member, Environment, State, Healing.Database.ReportDamage, Usage.ShedReason, Data, Space, tokens, _inboxes, Hooks);
         Tasks = new MemberTasks(member, Environment, State, Healing, Data, Space, Requests, recovered.Log, _inboxes, Hooks);

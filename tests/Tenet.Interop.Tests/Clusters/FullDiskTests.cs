@@ -10,7 +10,7 @@ public sealed class FullDiskTests
 
     [SmallDiskFact]
     [Trait("Run", "Long")]
-    public Task A_leader_whose_disk_is_full_stops_and_comes_back_when_there_is_room() => Cluster.RunAsync(
+    public Task A_member_whose_disk_is_full_stops_and_comes_back_when_there_is_room() => Cluster.RunAsync(
         new() { StrictReconfigurationCheck = false }, [Binaries.Subject, Binaries.Subject], async cluster =>
         {
             await using SmallDisk disk = await SmallDisk.MountAsync(cluster.Directory("m3"), Megabytes);

@@ -53,6 +53,14 @@ public sealed class DecisionTests
         Assert.DoesNotContain(new UpkeepDecision(decision.Facts with { HasOwnAlarm = false }).Excesses, static limit => limit.Name == SpaceLimits.Disk));
 
     [Fact]
+    public void No_deletion_is_advised_for_a_disk_that_other_files_fill() => ForAll(static decision =>
+    {
+        UpkeepDecision shared = new(decision.Facts with { Disk = decision.Facts.Disk with { OtherBytes = decision.Facts.FileBytes + 1 } });
+        SpaceLimit advice = new LimitAdvice(shared, shared.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage();
+        Assert.Empty(advice.Steps.Except([SpaceSteps.Compact, SpaceSteps.Defragment, SpaceSteps.Raise]));
+    });
+
+    [Fact]
     public void A_deletion_is_advised_only_for_a_disk_that_would_take_writes_afterwards()
     {
         for (long free = 0; free < 8 << 20; free += 4096)

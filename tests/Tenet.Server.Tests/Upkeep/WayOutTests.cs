@@ -224,7 +224,7 @@ public sealed class WayOutTests
     [Fact]
     public void The_first_write_after_a_start_is_judged_without_the_space_of_the_next_segment()
     {
-        TestCluster cluster = TestCluster.Started();
+        TestCluster cluster = TestCluster.Started(2);
         ClusterMemberUnderTest tight = cluster.FollowerOf(cluster.Leader);
         cluster.Run(cluster.Leader.Running.Kv.Txn(Puts(static i => $"/{i}{Large}", 10, "", lease: 0), cluster.Call));
         cluster.Settle();
@@ -338,45 +338,6 @@ public sealed class WayOutTests
             member.Run(Delete(member, "/k/"));
             Compact(member);
         }
-    }
-
-    [Fact]
-    public void A_follower_whose_disk_fills_stops_the_writes_until_it_has_space_or_is_gone()
-    {
-        TestCluster cluster = TestCluster.Started();
-        ClusterMemberUnderTest tight = cluster.FollowerOf(cluster.Leader);
-        void Put(int number)
-        {
-            cluster.Put(cluster.Leader, $"k{number}", Large);
-            cluster.RunFor(Second / 20);
-        }
-
-        tight.Disk.CapacityBytes = tight.Disk.OccupiedBytes + (5 << 20);
-        cluster.RunFor(Second);
-        Fill(EtcdErrors.NoSpace, Put);
-        tight.Disk.CapacityBytes += 2 << 20;
-        cluster.RunFor(Second);
-        Assert.InRange(Fill(EtcdErrors.NoSpace, Put), 1, 30);
-        Assert.Null(tight.Failure);
-        tight.Stop();
-        cluster.RunFor(12 * Second);
-        Put(0);
-    }
-
-    [Theory]
-    [InlineData(0)]
-    [InlineData(2 << 20)]
-    public void A_disk_that_others_fill_raises_no_alarm_and_erases_nothing(int freeBytes)
-    {
-        TestCluster cluster = TestCluster.Started(configure: Kept);
-        for (int i = 0; i < 5; i++)
-            cluster.Put(cluster.Leader, "k", Large);
-        cluster.CommitDatabases();
-        ClusterMemberUnderTest tight = cluster.FollowerOf(cluster.Leader);
-        tight.Disk.CapacityBytes = tight.Disk.OccupiedBytes + freeBytes;
-        cluster.RunFor(3 * Second);
-        MemberData data = cluster.Leader.Running.Engine.Data;
-        Assert.Equal((-1, 0), (data.Store.CompactRevision, data.Alarms.All.Count));
     }
 
     private static MemberOptions Kept(MemberOptions options) => options with

@@ -85,6 +85,11 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_priority_that_costs_a_member_its_service_is_found() =>
         RequireFound(nameof(ConnectionsAssumed), 1, static (seed, plant) => RunOnly(seed, plant, Feature.Priorities), "stopped serving");
 
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_disk_of_a_minority_that_stops_writes_is_found() =>
+        RequireFound(nameof(OwnDiskDecides), 1, static (seed, plant) => RunOnly(seed, plant, Feature.Journal, FaultKind.OtherPrograms), "for its own disk");
+
     [Theory]
     [InlineData(nameof(MemoryNotLimited), "bytes of state")]
     [InlineData(nameof(LogNotPurged), "still has the segment")]

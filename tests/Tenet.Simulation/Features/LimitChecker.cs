@@ -71,7 +71,7 @@ internal sealed class LimitChecker(SimProcess process)
         if (Engine.Healing.Database.SnapshotIndex != _snapshots.Announced)
             _snapshots = (_snapshots.Announced, Engine.Healing.Database.SnapshotIndex);
         IReadOnlyList<WalSegment> segments = WalSegment.Of(machine.Disks, machine.Options.EffectiveWalDirectory);
-        bool hasSurplus = segments.Count > machine.Options.MaxWalFiles && segments[1].FirstIndex < _snapshots.Saved && segments.Count > Engine.Hooks.SegmentsNeeded();
+        bool hasSurplus = segments.Count > machine.Options.MaxWalFiles && segments[1].FirstIndex < _snapshots.Saved && segments.Count > (Engine.Hooks.LogClaim?.SegmentsNeeded ?? 0);
         if (!hasSurplus || _surplus?.Segment != segments[0])
             _surplus = null;
         if (hasSurplus && segments[^1] != _newest)

@@ -3,6 +3,7 @@ using Tenet.Foundation.Files;
 using Tenet.Server;
 using Tenet.Server.Apply;
 using Tenet.Server.Loops;
+using Tenet.Server.Messages;
 
 namespace Tenet.Simulation.Planted;
 
@@ -28,5 +29,15 @@ internal sealed class LogNotPurged : PlantedBug
         }
 
         protected override IFile Wrap(IFile file) => file;
+    }
+}
+
+/// <summary>A member takes its own disk for that of the majority.</summary>
+internal sealed class OwnDiskDecides : PlantedBug
+{
+    public override void AfterTurn(Member member, ITurn turn)
+    {
+        Fitness fitness = member.Engine.State.Fitness;
+        member.Engine.State.Fitness = fitness with { Disk = fitness.Disk with { Majority = fitness.Disk.Own } };
     }
 }

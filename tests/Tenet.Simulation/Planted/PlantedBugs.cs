@@ -40,6 +40,7 @@ internal static class PlantedBugs
             [nameof(ChargeNotReleased)] = (static () => new ChargeNotReleased(), CheckerNames.Accounts),
             [nameof(ReadyByHeartbeats)] = (static () => new ReadyByHeartbeats(), CheckerNames.Probes),
             [nameof(ConnectionsAssumed)] = (static () => new ConnectionsAssumed(), CheckerNames.OptionalActions),
+            [nameof(OwnDiskDecides)] = (static () => new OwnDiskDecides(), CheckerNames.SoundMajority),
             [nameof(MemoryNotLimited)] = (static () => new MemoryNotLimited(), CheckerNames.Limits),
             [nameof(LogNotPurged)] = (static () => new LogNotPurged(), CheckerNames.Limits),
         };

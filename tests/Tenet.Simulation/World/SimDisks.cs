@@ -58,5 +58,5 @@ internal sealed record SimDisks(SimFileSystem Data, SimFileSystem? Log) : IFileS
 
     bool IFileSystem.IsMountPoint(string directory) => ((IFileSystem)Of(directory)).IsMountPoint(directory);
 
-    long? IFileSystem.FreeBytes(string directory) => ((IFileSystem)Of(directory)).FreeBytes(directory);
+    VolumeSpace? IFileSystem.SpaceOf(string directory) => ((IFileSystem)Of(directory)).SpaceOf(directory);
 }

@@ -327,10 +327,10 @@ public sealed class SimFileSystem : IFileSystem
 
     internal void End(in DiskEvent operation) => Faults?.After(operation);
 
-    long? IFileSystem.FreeBytes(string directory)
+    VolumeSpace? IFileSystem.SpaceOf(string directory)
     {
-        lock (_gate)
-            return Math.Max(0, CapacityBytes - Occupied(_root));
+        long occupied = OccupiedBytes;
+        return new VolumeSpace(CapacityBytes, occupied + ForeignBytes, Math.Max(0, CapacityBytes - occupied));
     }
 
     internal void ThrowIfFull(SimFileNode file, long end, string path)

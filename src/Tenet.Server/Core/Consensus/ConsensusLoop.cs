@@ -46,6 +46,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly PostedAppends _appends;
     private readonly FitnessMeter _meter;
     private readonly Followers _followers;
+    private readonly MajorityDisks _disks;
     private readonly LeaderTransfers _transfers;
     private readonly LeaderPriority _priority;
     private readonly LeaderHandOver _handOver;
@@ -105,11 +106,12 @@ internal sealed class ConsensusLoop : ISharedTurn
         _leaderChanges = leaderChanges;
         _recentEvents = recentEvents;
         _snapshots = new SnapshotsUnderWay(member.Clock);
-        _outbox = new PeerOutbox(member, peers, node, members, _apply, _snapshots);
+        _followers = new Followers(options.ElectionTicks, peers, node);
+        _disks = new MajorityDisks(member, state, node, _followers);
+        _outbox = new PeerOutbox(member, peers, node, members, _apply, _snapshots, _disks);
         _awaitingDisk = new AwaitingDisk(state, node, _apply, _outbox);
         _appends = new PostedAppends(member, node);
         _meter = new FitnessMeter(member, state, healing, peers, node, pool);
-        _followers = new Followers(options.ElectionTicks, peers, node);
         _transfers = new LeaderTransfers(member.Options, member.Clock, peers, node);
         _priority = new LeaderPriority(member, state, node);
         _handOver = new LeaderHandOver(member, node, _meter, _priority);
@@ -239,7 +241,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         Fitness measured = _meter.Measure(_appends, _storage.LastIndex, _confState, now);
         _followers.OnTick(isOwnLogSlow: Successor.Notable(_meter.LogDelay) > 0);
         _priority.OnTick(now);
-        Publish(measured, now);
+        Publish(measured with { Disk = _disks.Measure(_confState) }, now);
         _handOver.OnTick(_state.Fitness.Successors, now);
         _outbox.Report = _meter.Report;
         _outbox.IsMute = _handOver.IsMute;
@@ -496,6 +498,10 @@ internal sealed class ConsensusLoop : ISharedTurn
                 case VoteResponse vote:
                     _formerLeaders.OnVote(vote, _confState);
                     _node.Step(vote);
+                    break;
+                case Heartbeat heartbeat:
+                    _node.Step(heartbeat);
+                    _disks.OnHeartbeat(heartbeat);
                     break;
                 case HeartbeatResponse response:
                     _followers.OnHeartbeatResponse(response);

@@ -12,7 +12,7 @@ namespace Tenet.Server.Consensus;
 /// latest applied state, because an earlier state may not include the receiver as a member yet.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots)
+internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots, MajorityDisks disks)
 {
     private readonly Dictionary<MemberId, long> _heartbeatAt = [];
     private readonly long _heartbeatTimeout = member.Clock.TimestampsOf(2 * member.Options.HeartbeatInterval);
@@ -53,7 +53,7 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
         }
 
         messages = kept ?? messages;
-        if ((!Report.IsEmpty && messages.Any(static message => message is HeartbeatResponse)) || Chosen != 0)
+        if (Chosen != 0 || ((!Report.IsEmpty || disks.HasNews) && messages.Any(static message => message is HeartbeatResponse or Heartbeat)))
             messages = [.. messages.Select(Marked)];
         if (messages.Count > 0)
             peers.Send(messages);
@@ -99,6 +99,7 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
     private Message Marked(Message message) => message switch
     {
         HeartbeatResponse response => Report.AddTo(response),
+        Heartbeat heartbeat when disks.HasNews => disks.AddTo(heartbeat),
         TimeoutNow order when order.To == Chosen => order with { IsChoice = true },
         _ => message,
     };

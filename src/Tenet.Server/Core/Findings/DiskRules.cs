@@ -26,7 +26,7 @@ internal sealed class DiskRules(MemberOptions options, MemberEnvironment environ
 
     private Finding NearlyFull(string flag, long free) => Finding.Of(
         "disk-nearly-full", free < environment.WalSegmentBytes ? Levels.Critical : Levels.Warning, $"A disk of {options.Name} is nearly full",
-        $"The disk of `{flag}` has {ByteCounts.Format(free)} free. Writes are refused near its end, and the member stops if other programs take the rest.",
+        $"The disk of `{flag}` has {ByteCounts.Format(free)} free. The member stops when a write does not fit. Before that, writes are refused unless a majority has space.",
         "Free space there, or enlarge the disk. Delete no file of the member's log or database.",
         $"{options.Name} {flag}");
 }

@@ -9,7 +9,7 @@ using static Tenet.Protocol.Findings.Phrases;
 namespace Tenet.Server.Findings;
 
 /// <summary>The limits of the data. The remedies are the words of the <see cref="UpkeepDecision"/>.</summary>
-internal sealed class SpaceRules(LocalMember member, MemberData data, SpaceMeter meter, SpaceReporter reporter, ApplyInbox apply) : IFindingRules
+internal sealed class SpaceRules(LocalMember member, IEngineView state, MemberData data, SpaceMeter meter, SpaceReporter reporter, ApplyInbox apply) : IFindingRules
 {
     /// <summary>A little below the share of any limit at which there is advice.</summary>
     private const double CountedFill = 0.7;
@@ -61,9 +61,16 @@ internal sealed class SpaceRules(LocalMember member, MemberData data, SpaceMeter
                 "key-index-full", Levels.Critical, "The key index is full", "Keys, revisions, leases and users have used up their memory, so puts are refused.", remedy),
             (SpaceLimits.Memory, false) => Finding.Of(
                 "key-index-nearly-full", Levels.Warning, "The key index is nearly full", $"It has {Percent(limit.Share())} of the size at which puts are refused.", remedy),
-            (SpaceLimits.Disk, true) => Finding.Of(
-                "disk-full", Levels.Critical, $"The disk of {Name} is full", "It refuses new data. The rest of its disk is kept for deletions and compactions.", remedy, Name),
+            (SpaceLimits.Disk, true) => Finding.Of("disk-full", Levels.Critical, $"The disk of {Name} is full", EffectOfFullDisk(), remedy, Name),
             _ => null,
         };
     }
+
+    private string EffectOfFullDisk() => state.Fitness.Disk switch
+    {
+        { IsIndispensable: false, Majority: { } spare } when spare > 2L * member.Options.MaxRequestBytes =>
+            "A majority has space, so writes go on. This member is not ready while it uses its reserve, and stops when that is gone.",
+        { Voters: > 1 } => "No majority is up and has space, so new data is refused. The rest of the disk is kept for deletions and compactions.",
+        _ => "It refuses new data. The rest of its disk is kept for deletions and compactions.",
+    };
 }

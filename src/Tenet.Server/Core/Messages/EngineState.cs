@@ -16,6 +16,7 @@ internal sealed class EngineState : IEngineView
     private long _committedIndex;
     private long _appliedIndex;
     private long _lastTickAt;
+    private long _spareBytes = DiskFitness.AmpleBytes;
     private long _leaderSince = long.MinValue;
     private long _leaderKnownSince;
     private long _leaderConfirmedAt = long.MinValue;
@@ -77,6 +78,13 @@ internal sealed class EngineState : IEngineView
     {
         get => (ulong)Volatile.Read(ref _appliedIndex);
         set => Volatile.Write(ref _appliedIndex, (long)value);
+    }
+
+    /// <summary>The member's own <see cref="DiskFitness">spare bytes</see>. Written by the thread that measures the disk.</summary>
+    public long SpareBytes
+    {
+        get => Volatile.Read(ref _spareBytes);
+        set => Volatile.Write(ref _spareBytes, value);
     }
 
     /// <summary>Timestamp of the last Raft tick.</summary>

@@ -23,6 +23,8 @@ internal sealed class FeatureHooks
 
     public IUserObserver? Users { get; set; }
 
+    public ILogClaim? LogClaim { get; set; }
+
     /// <summary>Sends the database to the member with this ID, as of this index at least.</summary>
     public Action<ulong, ulong>? SendDatabase { get; set; }
 
@@ -34,9 +36,6 @@ internal sealed class FeatureHooks
 
     /// <summary>Updates the derived parts of the cluster's record. It runs before and after each change.</summary>
     public Action<ClusterRecord>? CompleteRecord { get; set; }
-
-    /// <summary>The number of log segments that must stay.</summary>
-    public Func<int> SegmentsNeeded { get; set; } = static () => 0;
 
     /// <summary>True while peers should count this member as one that defragments.</summary>
     public Func<bool> ClaimsDefragmentation { get; set; } = static () => false;
@@ -84,6 +83,19 @@ internal interface IWriteGuard
 
     /// <exception cref="RefusalException">The write is refused.</exception>
     ValueTask RequireSpaceAsync(InternalRaftRequest request, CallContext context);
+}
+
+/// <summary>Keeps old segments of the log, for as long as no write needs their space. The thread that purges the log calls it.</summary>
+internal interface ILogClaim
+{
+    /// <summary>The number of segments that should stay.</summary>
+    int SegmentsNeeded { get; }
+
+    /// <summary>It needs an old segment, which the disk cannot keep for long.</summary>
+    void Hurry();
+
+    /// <summary>Segments that it needed were deleted.</summary>
+    void OnLost();
 }
 
 /// <summary>Takes part in a client's change of the users.</summary>

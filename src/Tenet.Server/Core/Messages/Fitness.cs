@@ -19,6 +19,8 @@ internal sealed record Fitness(TimeProvider Clock)
         init;
     }
 
+    public DiskFitness Disk { get; init; } = DiskFitness.Unmeasured;
+
     /// <summary>The connection with each other member.</summary>
     public IReadOnlyList<PeerConnection> Connections { get; init; } = [];
 

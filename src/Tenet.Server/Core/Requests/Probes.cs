@@ -28,6 +28,10 @@ internal sealed class Probes(LocalMember member, EngineState state, IHealing hea
         if (!healing.Serves)
             return healing.Refusal.Message;
 
+        // Where no majority has space, clients need every member for reads, renewals and deletions.
+        if (state.Fitness.Disk.Standing == DiskStanding.FullAlone)
+            return DiskFitness.FullReason;
+
         // The consensus loop also seems to stand still just after a pause of the process. The read shows whether it runs again.
         if (state.Fitness.Stall is { BlocksCalls: true, Work: not Work.Consensus } known)
             return known.Reason;

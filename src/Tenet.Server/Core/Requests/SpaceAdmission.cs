@@ -86,7 +86,7 @@ internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceM
         }
     }
 
-    /// <summary>Waits a moment: for the writes under way, or for space. Upkeep sees meanwhile what is wanted.</summary>
+    /// <summary>Waits a moment: for the writes under way, for the members' reports, or for space. Upkeep sees meanwhile what is wanted.</summary>
     private async ValueTask<bool> TryWaitAsync(SpaceVerdict verdict, bool isDiskStale)
     {
         if (verdict.Refusal is null)

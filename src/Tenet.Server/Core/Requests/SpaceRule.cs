@@ -11,12 +11,13 @@ namespace Tenet.Server.Requests;
 /// <param name="Refusal">Null if it does.</param>
 /// <param name="Wait">What a refused write could wait for; null if nothing would help.</param>
 /// <param name="MemoryLeft">The memory that is left for writes of its kind after it.</param>
-/// <param name="DiskLeft">The same on the disk.</param>
+/// <param name="DiskLeft">The same on the disk. If it is negative, the write waits for the next report of the other members.</param>
 internal readonly record struct SpaceVerdict(EtcdError? Refusal, SpaceWait? Wait = null, long MemoryLeft = long.MaxValue, long DiskLeft = long.MaxValue);
 
 /// <summary>
 /// Judges one write against quota, memory and disk (docs/operations/limits.md). New data stops first. Deletions go on into a reserve, and a compaction
-/// always makes space for another. So a full member can always be emptied.
+/// always makes space for another. So a full member can always be emptied. Its own disk refuses no write for which a majority has space, because the
+/// member would have to store that write from any other too.
 /// </summary>
 internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
 {
@@ -72,27 +73,37 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
             return new(LimitErrors.StateIsFull, new(SpaceLimits.Memory));
         if (memory.FullLease is not 0 and long lease && (request.Put?.Lease == lease || PutsOn(lease, request.Txn)))
             return new(LimitErrors.LeaseIsFull);
-        long left = disk.Limit + (helps ? disk.Reserve / 2 : 0) - UsedDiskBytes - cost.DiskBytes;
+        long used = UsedDiskBytes;
+        long left = disk.Limit + (helps ? disk.Reserve / 2 : 0) - used - cost.DiskBytes;
         if (left < 0)
             left += Math.Min(meter.ExemptPageBytes, disk.Reserve / 4);
-        return left < 0 || disk.IsExhausted ? new(LimitErrors.DiskIsFull, new(SpaceLimits.Disk)) : new(null, DiskLeft: left);
+        MajoritySpace majority = meter.MajorityAt(used);
+        long? elsewhere = majority.LeftAfter(cost.DiskBytes);
+        if (left >= 0 && !disk.IsExhausted)
+            return new(null, DiskLeft: Math.Min(Math.Max(left, elsewhere ?? 0), majority.Pace));
+        return elsewhere is { } bytes ? new(null, DiskLeft: bytes) : new(LimitErrors.DiskIsFull, new(SpaceLimits.Disk));
     }
 
     private SpaceVerdict JudgeDeletion(in WriteCost cost)
     {
         (MemoryPlan plan, long memory, DiskSpace disk, long pages) = (data.Memory.Plan, data.Memory.Bytes, meter.Disk, UsedDiskBytes);
         (long memoryLeft, long diskLeft) = (plan.StateBytesCeiling - memory - cost.MemoryBytes, disk.Ceiling - pages - cost.DiskBytes);
-        if (memoryLeft >= 0 && diskLeft >= 0)
+        long? elsewhere = meter.MajorityAt(pages).LeftAfter(cost.DiskBytes);
+        diskLeft = Math.Max(diskLeft, elsewhere ?? diskLeft);
+        if (memoryLeft >= 0 && (diskLeft >= 0 || elsewhere is not null))
             return new(null, null, memoryLeft, diskLeft);
 
         SpaceFacts facts = meter.Decide().Facts;
         if (cost.MemoryBytes > SpareMemory(plan, memory - facts.Memory.History, history: 0))
             return new(LimitErrors.TooLargeToApply);
-        if (cost.DiskBytes > SpareDisk(disk, pages - facts.Pages.History, history: 0))
+        if (elsewhere is null && cost.DiskBytes > SpareDisk(disk, pages - facts.Pages.History, history: 0))
             return new(cost.DeletedKeys > 1 ? LimitErrors.TooLargeToApply : LimitErrors.DiskIsFull);
-        (memoryLeft, diskLeft) = (SpareMemory(plan, memory, facts.Memory.History) - cost.MemoryBytes, SpareDisk(disk, pages, facts.Pages.History) - cost.DiskBytes);
-        if (memoryLeft < 0 || diskLeft < 0)
-            return new(LimitErrors.CompactFirst, new(memoryLeft < 0 ? SpaceLimits.Memory : SpaceLimits.Disk, IsDeletion: true));
-        return new(null, null, memoryLeft, diskLeft);
+        memoryLeft = SpareMemory(plan, memory, facts.Memory.History) - cost.MemoryBytes;
+        if (memoryLeft < 0)
+            return new(LimitErrors.CompactFirst, new(SpaceLimits.Memory, IsDeletion: true));
+        if (elsewhere is not null)
+            return new(null, null, memoryLeft, diskLeft);
+        diskLeft = SpareDisk(disk, pages, facts.Pages.History) - cost.DiskBytes;
+        return diskLeft < 0 ? new(LimitErrors.CompactFirst, new(SpaceLimits.Disk, IsDeletion: true)) : new(null, null, memoryLeft, diskLeft);
     }
 }

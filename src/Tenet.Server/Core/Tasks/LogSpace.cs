@@ -12,15 +12,32 @@ namespace Tenet.Server.Tasks;
 internal sealed class LogSpace(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, MemberData data, SpaceMeter meter, FeatureHooks hooks, ApplyInbox apply)
 {
     private long _free = long.MaxValue;
+    private int _claimed;
 
     /// <summary>True if two more segments would reach into the reserve.</summary>
-    public bool IsTight => _free < meter.Disk.Reserve + 2 * environment.WalSegmentBytes;
+    public bool IsTight => Unreserved < 2 * environment.WalSegmentBytes;
 
-    /// <summary>0 keeps all. What a feature needs stays even on a tight disk: a backup would have a gap otherwise.</summary>
-    public int SegmentsKept => options.MaxWalFiles == 0 ? 0 : Math.Max(IsTight ? 1 : options.MaxWalFiles, hooks.SegmentsNeeded());
+    /// <summary>0 keeps all.</summary>
+    public int SegmentsKept => options.MaxWalFiles == 0 ? 0 : Math.Max(IsTight ? 1 : options.MaxWalFiles, EndsClaim ? 0 : _claimed);
 
     /// <summary>On a tight disk the next segment waits for the space of an old one, as long as it can.</summary>
     public bool MayPrepare => !IsTight || (FitsSegment && (NeedsSegmentSoon || Segments == 1));
+
+    private long Unreserved => _free - meter.Disk.Reserve - meter.Disk.ExpiryBytes;
+
+    /// <summary>
+    /// A feature loses its segments before they cost a write. One old segment costs nothing while it has the place of the next one, which gives a
+    /// working archive half a segment of time.
+    /// </summary>
+    private bool EndsClaim
+    {
+        get
+        {
+            if (!IsTight || (_claimed <= 2 && log.NeedsNextSegment && !NeedsSegmentSoon))
+                return false;
+            return Unreserved - (NeedsSegmentSoon ? environment.WalSegmentBytes : 0) < meter.Disk.Reserve / 2;
+        }
+    }
 
     private bool NeedsSegmentSoon => log.NeedsNextSegment && log.SegmentFill > 0.5;
 
@@ -33,6 +50,20 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
     private long ExpiryBytes => Math.Max(0, data.Lessor.MemoryBytes - (long)data.Lessor.Count * Lessor.LeaseBytes);
 
     public void Measure() => _free = environment.Files.FreeBytes(options.EffectiveWalDirectory) ?? long.MaxValue;
+
+    /// <summary>Asks which segments a feature needs. It is hurried some segments before the disk is tight.</summary>
+    public void BeforePurge()
+    {
+        _claimed = hooks.LogClaim?.SegmentsNeeded ?? 0;
+        if (_claimed > 1 && Unreserved < 5 * environment.WalSegmentBytes)
+            hooks.LogClaim!.Hurry();
+    }
+
+    public void OnSegmentsRemoved()
+    {
+        if (Segments < _claimed)
+            hooks.LogClaim!.OnLost();
+    }
 
     /// <summary>Clients can write before the first purge has ended. The space of the segment that it prepares is not theirs.</summary>
     public void PublishAtStart()
@@ -52,20 +83,28 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
 
         // The size first: a commit in between then makes the capacity too small for a moment, and never too large.
         long size = backend.Size;
-        long? free = environment.Files.FreeBytes(options.SnapshotDirectory);
-        DiskSpace disk = meter.Disk.Next(Math.Min(size, backend.Size), free, hasCopy: isFreeing || hadCopy || backend.IsDefragmenting);
+        VolumeSpace? volume = environment.Files.SpaceOf(options.SnapshotDirectory);
+        bool hasCopy = isFreeing || hadCopy || backend.IsDefragmenting;
+        DiskSpace disk = meter.Disk.Next(Math.Min(size, backend.Size), volume?.Free, hasCopy);
         if (IsTight)
         {
             (int segments, int kept) = (Segments, SegmentsKept);
-            bool isFull = NeedsSegmentSoon && !FitsSegment;
-
-            // A working archive can lack the segment before the present one, for a moment.
-            int usual = isFull || disk.IsExhausted ? 1 : 2;
-            disk = disk with { IsLogFull = isFull, IsLogShrinking = kept > 0 && segments > kept, IsLogKept = (kept == 0 ? segments : kept) > usual };
+            disk = disk with { IsLogFull = NeedsSegmentSoon && !FitsSegment, IsLogShrinking = kept > 0 && segments > kept, IsLogKept = kept == 0 && segments > 1 };
         }
 
-        meter.Disk = disk with { ExpiryBytes = ExpiryBytes };
+        long others = hasCopy ? meter.Disk.OtherBytes : OtherBytes(volume, size);
+        meter.Disk = disk with { ExpiryBytes = ExpiryBytes, OtherBytes = others };
         if (disk.IsLogShrinking)
             apply.SpaceDemands.TryPost(SpaceDemand.Snapshot);
+    }
+
+    /// <summary>A log on a volume of the same size counts as being on this one. It would only make the other files seem smaller.</summary>
+    private long OtherBytes(VolumeSpace? volume, long databaseBytes)
+    {
+        if (volume is not { } space)
+            return 0;
+        bool hasLog = string.IsNullOrEmpty(options.WalDirectory) || environment.Files.SpaceOf(options.WalDirectory)?.Size == space.Size;
+        long logBytes = hasLog ? (Segments + (log.NeedsNextSegment ? 0 : 1)) * environment.WalSegmentBytes : 0;
+        return Math.Max(0, space.Used - databaseBytes - logBytes);
     }
 }

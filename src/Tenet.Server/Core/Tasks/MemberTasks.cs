@@ -60,8 +60,12 @@ internal sealed class MemberTasks
         LogSpace logSpace = new(member.Options, environment, log, data, space, hooks, inboxes.Apply);
         logSpace.PublishAtStart();
         Disk.Add(new PurgeLoop(member.Options, environment, log, UnlinkedFiles, logSpace), needsDatabase: false);
-        NoSpaceAlarm alarm = new(member, state, data, space, requests.Proposals);
-        Disk.Repeat(new Chore("space", alarm.NextInterval, alarm.RunAsync));
+
+        // The first heartbeat must not say that a full member has space.
+        SpareSpace spare = new(member, state, data, space);
+        spare.Measure();
+        Disk.Repeat(new Chore("spare space", spare.NextInterval, spare.Measure));
+        Disk.Repeat(new Chore("space", spare.NextInterval, new NoSpaceAlarm(member, state, data, space, requests.Proposals).RunAsync));
 
         foreach (Chore check in new CorruptionCheck(member, state, healing, environment.Questions, data, requests).Chores())
             Checks.Repeat(check);

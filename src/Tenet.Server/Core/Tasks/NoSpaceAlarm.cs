@@ -10,16 +10,11 @@ using Tenet.State.Apply;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Raises NOSPACE when the writes of other members fill this one's disk, and ends alarms that are over. A member ends its own, because only it knows its
-/// sizes. The leader ends that of an absent member, which can raise it again. Every change goes through the log.
+/// Raises NOSPACE when this member's disk is full and no majority has space, and ends alarms that are over. A member ends its own, because only it knows
+/// its sizes. The leader ends that of an absent member, which can raise it again. Every change goes through the log.
 /// </summary>
 internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, MemberData data, SpaceMeter meter, Proposals proposals)
 {
-    /// <summary>More than writers add in <see cref="Interval"/>.</summary>
-    private const long AmpleBytes = 512 << 20;
-
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ShortInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AbsenceMin = TimeSpan.FromSeconds(10);
 
     private TimeSpan? _absentSince;
@@ -27,12 +22,7 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
 
     private bool CountsUse => member.Options.QuotaMode == QuotaMode.InUse;
 
-    private bool HasDisk => meter.Disk is var disk && (disk.IsTaken || (!disk.IsLogFull && data.Backend.Expected.InUse - meter.ExemptPageBytes < disk.Relief));
-
-    /// <summary>A single member refuses all writes itself, and the cluster does not depend on a learner.</summary>
-    private bool TakesOthersWrites => data.Members.Current is { Members.Count: > 1 } cluster && cluster.Find(member.MemberId) is { IsLearner: false };
-
-    public TimeSpan NextInterval() => meter.Disk.Free < AmpleBytes && TakesOthersWrites ? ShortInterval : Interval;
+    private bool HasDisk => state.Fitness.Disk is { Own: > 0 } or { IsIndispensable: false, Majority: > 0 };
 
     public async Task RunAsync()
     {
@@ -42,7 +32,7 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
             return;
         if (!alarms.Any(alarm => alarm.MemberId == member.MemberId))
         {
-            _isForDisk = TakesOthersWrites && OutgrowsDisk();
+            _isForDisk = state.Fitness.Disk.Standing == DiskStanding.StopsWrites && !IsBeingFreed();
             if (_isForDisk)
             {
                 await RaiseAsync();
@@ -59,19 +49,13 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
             await DisarmAsync(alarm);
     }
 
-    /// <summary>Only a growing file counts, so a disk that others fill does not stop the cluster by itself. Upkeep gets the first part of the reserve.</summary>
-    private bool OutgrowsDisk()
+    /// <summary>Upkeep gets the first part of the reserve.</summary>
+    private bool IsBeingFreed()
     {
-        (DiskSpace disk, long used) = (meter.Disk, data.Backend.Expected.InUse);
-        if (disk.IsTaken)
+        DiskSpace disk = meter.Disk;
+        if (!meter.HasUpkeep || disk.IsExhausted || data.Backend.Expected.InUse > Math.Max(disk.Limit, disk.HistoryMark) + disk.Reserve / 4)
             return false;
-        if (disk is { IsLogFull: true, IsLogShrinking: false })
-            return true;
-        long limit = Math.Max(disk.Limit, disk.Held);
-        if (used <= limit || used - meter.ExemptPageBytes <= limit)
-            return false;
-        bool isBeingFreed = meter.HasUpkeep && (meter.Decide().Frees(SpaceLimits.Disk) || !meter.IsSettled);
-        return !isBeingFreed || used > limit + disk.Reserve / 4;
+        return meter.Decide().Frees(SpaceLimits.Disk) || !meter.IsSettled;
     }
 
     /// <summary>Where the size of the file counts, a person ends the alarm for the quota, as in etcd.</summary>
@@ -88,7 +72,11 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
 
     private async Task RaiseAsync()
     {
-        member.Log.Warn("the disk is full; raising alarm", new LogField("free-bytes", meter.Disk.Free), new LogField("advice", "enlarge the disk, or run 'tenetctl usage'"));
+        member.Log.Warn(
+            "the disk is full; raising alarm",
+            new LogField("free-bytes", meter.Disk.Free),
+            new LogField("reason", "no majority of the voters is up and has space"),
+            new LogField("advice", "start the members that are down, enlarge the disk, or run 'tenetctl usage'"));
         await TryChangeAsync(AlarmRequest.Types.AlarmAction.Activate, member.MemberId, "failed to raise alarm");
     }
 

@@ -101,9 +101,12 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     private void PurgeSegments()
     {
         List<IFile> removed = [];
+        space.BeforePurge();
         Purge(options.EffectiveWalDirectory, "wal", space.SegmentsKept, needsLock: true, removed.Add);
         if (removed.Count == 0)
             return;
+        space.OnSegmentsRemoved();
+
         // Before any of them gets shorter: see UnlinkedFiles.
         environment.Files.SyncDirectory(options.EffectiveWalDirectory);
         removed.ForEach(options.HasFilesInMemory ? static file => file.Dispose() : unlinked.Add);

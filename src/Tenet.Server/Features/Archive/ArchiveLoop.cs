@@ -163,6 +163,7 @@ internal sealed class ArchiveLoop(ArchiveContext archive, IEngineView state, IHe
         if (_claim.Tail is { } lost && lost.Last.Index != _gapAfter)
         {
             _gapAfter = lost.Last.Index;
+            _status.CountGap();
             _member.Log.Warn(BeginsAnew, archive.Field, new LogField("archived-revision", lost.Last.Revision));
         }
 

@@ -17,6 +17,7 @@ internal sealed class ArchiveRules(LocalMember member, IEngineView state, Archiv
     private static readonly TimeSpan StartMax = TimeSpan.FromHours(1);
 
     private readonly RisingCounter _losses = new();
+    private readonly RisingCounter _gaps = new();
 
     /// <summary>What a writer has not shown, even if nothing has failed. <c>tenetctl backup status</c> prints the first problem.</summary>
     public static IEnumerable<(string Problem, Symptom Symptom)> Doubts(ArchiveFacts facts, MemberOptions options, DateTimeOffset now)
@@ -42,6 +43,8 @@ internal sealed class ArchiveRules(LocalMember member, IEngineView state, Archiv
     {
         if (_losses.Follow(archive?.LostCopies ?? 0, member.Now) is { } loss)
             yield return new(CopyLost(loss.Level, loss.Age).OfCluster());
+        if (_gaps.Follow(archive?.Gaps ?? 0, member.Now) is { } gap)
+            yield return new(Gap(gap.Level, gap.Age).OfCluster());
 
         // A new leader becomes the writer in its next interval.
         if (archive?.Facts is not { } facts || !(facts.IsWriter || state.IsLeader))
@@ -70,6 +73,11 @@ internal sealed class ArchiveRules(LocalMember member, IEngineView state, Archiv
         "archive-copy-lost", level, "The archive has lost data",
         $"Its last copy of the database disappeared {age}. The writer makes a new one, but earlier moments may be lost.",
         "Check that its storage is still mounted, and that no job or lifecycle rule deletes there. `tenetctl backup status` says how far back it reaches.");
+
+    private static Finding Gap(string level, string age) => Finding.Of(
+        "archive-gap", level, "The archive has a gap",
+        $"The log of its writer lost entries that it lacks {age}, for example to a full disk. Unless another member adds them, those moments cannot be restored.",
+        "The writer makes a new copy as soon as the storage works. To outlast a longer outage, give the members' logs more disk space.");
 
     private static Finding Behind(TimeSpan age) => Finding.Of(
         "archive-behind", Levels.Critical, "The archive is behind",

@@ -17,6 +17,7 @@ internal sealed class ArchiveStatus
     private int _isLookWanted;
     private int _isWriteWanted;
     private int _lostCopies;
+    private int _gaps;
 
     public ArchiveStatus(LocalMember member, string place)
     {
@@ -46,6 +47,9 @@ internal sealed class ArchiveStatus
     /// <summary>How often the last copy of the database has disappeared while this member was the writer.</summary>
     public int LostCopies => Volatile.Read(ref _lostCopies);
 
+    /// <summary>How often this member, as the writer, has lost or lacked entries that the archive does not have.</summary>
+    public int Gaps => Volatile.Read(ref _gaps);
+
     /// <summary>Wakes the writer of entries.</summary>
     public WakeSignal WriterSignal { get; } = new();
 
@@ -66,6 +70,8 @@ internal sealed class ArchiveStatus
     public bool IsContested => Has(ArchiveTrouble.Rival) || Has(ArchiveTrouble.Fork);
 
     public void CountLostCopy() => Interlocked.Increment(ref _lostCopies);
+
+    public void CountGap() => Interlocked.Increment(ref _gaps);
 
     /// <summary>Notes whether this member is the writer. What it knew in the other role is forgotten.</summary>
     public void SetWriter(bool isWriter)

@@ -39,7 +39,7 @@ internal sealed class MemberArchive
         _upkeep = new ArchiveUpkeep(_archive, _copies, proof, [resources.Remove, Past.Tidy]);
         Takeover = new TakeoverCheck(_archive);
         core.Hooks.Progress = _archive.Marks;
-        core.Hooks.SegmentsNeeded = () => SegmentsNeeded;
+        core.Hooks.LogClaim = new LogClaim(_archive, _role);
         AddTasks(core);
     }
 
@@ -51,9 +51,6 @@ internal sealed class MemberArchive
     public ArchiveStatus Status => _archive.Status;
 
     public ArchiveObjects Objects => _archive.Objects;
-
-    /// <summary>The number of segments of the log that must stay, because the archive lacks some of their entries. Any thread.</summary>
-    public int SegmentsNeeded => _archive.OwnLog.SegmentsAfter(_role.ArchivedIndex);
 
     /// <summary>Copies the database into the archive.</summary>
     /// <exception cref="IOException">There is no copy.</exception>

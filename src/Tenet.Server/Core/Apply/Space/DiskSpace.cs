@@ -36,8 +36,11 @@ internal sealed record DiskSpace(long Capacity, long Free)
     /// <summary>An alarm ends below this.</summary>
     public long Relief => Limit - Math.Min(Limit / 10, Reserve / 2);
 
-    /// <summary>Up to so many bytes in use, a compaction gives the disk nothing. When others fill the disk, this falls to the size of the file, and no lower.</summary>
-    public long Held { get; init; } = Endless;
+    /// <summary>The bytes in use up to which history stays. A compaction frees only pages within the file, so this never falls below those that the file has.</summary>
+    public long HistoryMark { get; init; } = Endless;
+
+    /// <summary>What other files than the member's database and log take of the volume.</summary>
+    public long OtherBytes { get; init; }
 
     /// <summary>True if the log has no space for its next segment, and will soon need it.</summary>
     public bool IsLogFull { get; init; }
@@ -45,7 +48,7 @@ internal sealed record DiskSpace(long Capacity, long Free)
     /// <summary>True if old segments of the log are about to go.</summary>
     public bool IsLogShrinking { get; init; }
 
-    /// <summary>True if old segments stay although space is short: for the archive, or by <c>--max-wals=0</c>.</summary>
+    /// <summary>True if old segments stay by <c>--max-wals=0</c>, although space is short.</summary>
     public bool IsLogKept { get; init; }
 
     /// <summary>True if no new data fits, whatever is free within the file.</summary>
@@ -53,9 +56,6 @@ internal sealed record DiskSpace(long Capacity, long Free)
 
     /// <summary>True if even an empty database would not leave the reserve free.</summary>
     public bool IsTooSmall => Capacity - Reserve < EmptyBytes;
-
-    /// <summary>True if other programs have taken the reserve. To refuse the cluster's writes would not save this member.</summary>
-    public bool IsTaken => Free < Reserve / 8;
 
     /// <summary>The next measurement.</summary>
     /// <param name="fileBytes">The size of the database's file.</param>
@@ -68,6 +68,6 @@ internal sealed record DiskSpace(long Capacity, long Free)
         if (hasCopy && IsKnown)
             bytes = Math.Max(bytes, Capacity - fileBytes);
         DiskSpace next = new(fileBytes + bytes, bytes);
-        return next with { Held = Math.Max((long)(HistoryLevel * next.Limit), Math.Min(Held, fileBytes)) };
+        return next with { HistoryMark = Math.Max((long)(HistoryLevel * next.Limit), Math.Min(HistoryMark, fileBytes)) };
     }
 }

@@ -20,7 +20,7 @@ internal sealed record HistoryLimit(string Name, long Limit, SpaceParts Parts, d
     public bool IsFull { get; init; }
 
     /// <summary>History may fill the limit up to here in any case.</summary>
-    public long Held { get; init; }
+    public long Mark { get; init; }
 
     /// <summary>True if a deletion waits. It may need the space of all history.</summary>
     public bool BlocksDeletion { get; init; }
@@ -53,7 +53,7 @@ internal sealed record HistoryLimit(string Name, long Limit, SpaceParts Parts, d
             long live = Used - History;
             double partOfRest = (Target - live) * Level / 2;
             double least = IsRelievedBy(History) ? 0 : Least * Target;
-            double usual = Math.Max(Math.Max(Level * Target, Held) - live, Math.Max(partOfRest, least));
+            double usual = Math.Max(Math.Max(Level * Target, Mark) - live, Math.Max(partOfRest, least));
             long besideWrite = Target - Margin - live - AwaitedBytes;
             return AwaitedBytes > 0 && besideWrite >= 0 ? Math.Min(usual, besideWrite) : usual;
         }

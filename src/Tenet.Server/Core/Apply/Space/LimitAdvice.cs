@@ -9,6 +9,7 @@ namespace Tenet.Server.Apply;
 internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
 {
     private const double MemoryFillMax = 0.75;
+    private const string Enlarging = "Enlarge the disk, or delete other files, but none of the member or of its archive.";
 
     private SpaceFacts Facts => decision.Facts;
 
@@ -25,6 +26,10 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
 
     /// <summary>One large write can raise the alarm far below the quota.</summary>
     private bool IsAlarmed => Facts.HasOwnAlarm && limit.Name == SpaceLimits.Quota;
+
+    private bool IsFilledByOthers => limit.Name == SpaceLimits.Disk && Facts.Disk.OtherBytes > Facts.FileBytes;
+
+    private string OtherFiles => $"Other files take {ByteCounts.Format(Facts.Disk.OtherBytes)} of the disk, and the database {ByteCounts.Format(Facts.FileBytes)}. {Enlarging}";
 
     public SpaceLimit ToMessage()
     {
@@ -52,7 +57,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         if (Facts.IsDamaged)
             return [(SpaceSteps.Repair, "The database is damaged, so it is neither compacted nor defragmented. Repair this member first.")];
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsLogKept)
-            return [(SpaceSteps.Raise, "Old log segments stay, because the archive lacks them or `--max-wals` is 0. Fix that, or enlarge the disk.")];
+            return [(SpaceSteps.Raise, "Old log segments stay, because `--max-wals` is 0. Set it, or enlarge the disk.")];
         if (limit.Name == SpaceLimits.Disk && (Facts.Disk.IsExhausted || Facts.Disk.IsTooSmall))
             return [.. ForExhaustedDisk()];
         long live = limit.Used - limit.History - limit.Parts.Gaps;
@@ -63,7 +68,9 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         if (left < NearBytes && (!limit.IsFull || chores.Length > 0))
             return [.. chores, .. ForLargeWrites(limit.Limit - left)];
 
-        // Nobody is told to delete data that takes little.
+        // Nobody is told to delete data that takes little, or less than other files.
+        if (IsFilledByOthers)
+            return [.. chores, (SpaceSteps.Raise, OtherFiles)];
         return live < limit.Limit / 4 ? [.. chores, (SpaceSteps.Raise, Phrases.Sentence(Raising()))] : [.. chores, Removal(), (SpaceSteps.Raise, $"Or {Raising()}.")];
     }
 
@@ -79,7 +86,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
             yield return (null, "The log has no space for its next segment, on the disk of `--wal-dir` if that is set.");
         if (Facts.Disk.IsExhausted && decision.ShrinksFile && decision.FitsCopy())
             yield return Facts.HasUpkeep ? (null, "Upkeep defragments, which makes the file smaller.") : (SpaceSteps.Defragment, "Defragment the database.");
-        yield return (SpaceSteps.Raise, "Deleting keys does not free the disk by itself. Enlarge the disk, or delete other files, but none of the member or of its archive.");
+        yield return (SpaceSteps.Raise, IsFilledByOthers ? OtherFiles : $"Deleting keys does not free the disk by itself. {Enlarging}");
     }
 
     private IEnumerable<(string? Step, string Text)> Chores()

@@ -1,3 +1,5 @@
+using Tenet.Server.Messages;
+
 namespace Tenet.Server.Apply;
 
 /// <summary>All that the <see cref="UpkeepDecision"/> depends on. Sizes are in bytes.</summary>
@@ -36,6 +38,8 @@ internal sealed record SpaceFacts
     public bool IsMemoryFull { get; init; }
 
     public DiskSpace Disk { get; init; } = DiskSpace.Unknown;
+
+    public DiskStanding DiskStanding { get; init; }
 
     /// <summary>The share of the leases that have no keys.</summary>
     public double UnusedLeases { get; init; }

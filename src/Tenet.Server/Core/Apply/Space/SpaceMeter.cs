@@ -8,7 +8,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Apply;
 
 /// <summary>Gathers the <see cref="SpaceFacts"/> from the state, and from what the loops publish here. It reads only memory. Any thread.</summary>
-internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealing healing)
+internal sealed class SpaceMeter(LocalMember member, IEngineView state, MemberData data, IHealing healing)
 {
     /// <summary>A lease's record, in a page that is half full.</summary>
     private const int LeasePageBytes = 80;
@@ -24,12 +24,20 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealing h
     private long _settledRevision = long.MinValue;
     private double _falseGaps;
     private long _freshFreeBytes;
+    private long _earlierUsedBytes = long.MaxValue;
 
     /// <summary>As last measured.</summary>
     public DiskSpace Disk
     {
         get => _disk;
         set => _disk = value;
+    }
+
+    /// <summary>The bytes in use before the members made their latest reports of spare bytes.</summary>
+    public long EarlierUsedBytes
+    {
+        get => Volatile.Read(ref _earlierUsedBytes);
+        set => Volatile.Write(ref _earlierUsedBytes, value);
     }
 
     /// <inheritdoc cref="SpaceFacts.DefragmentationFailure"/>
@@ -43,6 +51,9 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealing h
 
     /// <inheritdoc cref="SpaceFacts.IsDamaged"/>
     public bool IsDamaged => !healing.Database.MayCompact;
+
+    /// <inheritdoc cref="SpaceFacts.HasOwnAlarm"/>
+    public bool HasOwnAlarm => data.Alarms.Get(AlarmType.Nospace).Any(alarm => alarm.MemberId == member.MemberId);
 
     /// <summary>True if the sizes show the result of the last compaction, and the live keys are counted.</summary>
     public bool IsSettled => Volatile.Read(ref _settledRevision) == data.Store.CompactRevision && data.Store.Prefixes.Whole is { IsCounted: true };
@@ -66,6 +77,8 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealing h
                 return [.. _waits.Keys];
         }
     }
+
+    public MajoritySpace MajorityAt(long usedBytes) => new(state.Fitness.Disk, Math.Max(0, usedBytes - EarlierUsedBytes));
 
     /// <summary>The compaction at a revision has ended, and is committed.</summary>
     public void OnSettled(long compactRevision) => Volatile.Write(ref _settledRevision, compactRevision);
@@ -99,7 +112,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealing h
             IsDamaged = IsDamaged,
             IsCompacting = data.Store.HasCompactionWork || (HasUpkeep && !IsSettled),
             HasAlarm = data.Alarms.IsRaised(AlarmType.Nospace),
-            HasOwnAlarm = data.Alarms.Get(AlarmType.Nospace).Any(alarm => alarm.MemberId == member.MemberId),
+            HasOwnAlarm = HasOwnAlarm,
             QuotaBytes = data.Quota.Bytes,
             CountsFreePages = member.Options.QuotaMode == QuotaMode.File,
             FileBytes = data.Sizes.Size - ExemptPageBytes,
@@ -109,6 +122,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealing h
             MemoryLimit = data.Memory.Plan.StateBytesMax,
             IsMemoryFull = data.Memory.IsFull,
             Disk = Disk,
+            DiskStanding = state.Fitness.Disk.Standing,
             UnusedLeases = (double)data.Lessor.UnusedCount / Math.Max(1, data.Lessor.Count),
             WriteBytesMax = member.Options.MaxRequestBytes,
             DefragmentationFailure = DefragmentationFailure,

@@ -1,5 +1,6 @@
 using Tenet.Foundation.Files;
 using Tenet.Protocol.Space;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Apply;
 
@@ -119,20 +120,30 @@ internal sealed class UpkeepDecision
         return new(SpaceLimits.Quota, facts.QuotaBytes, parts, QuotaLevel) { Target = target, IsFull = parts.Used >= target, AwaitedBytes = awaited };
     }
 
-    /// <summary>A compaction does not shrink the file. So history keeps the pages that it has, unless that keeps writes out.</summary>
     private static HistoryLimit DiskOf(SpaceFacts facts)
     {
-        (DiskSpace disk, long used) = (facts.Disk, facts.Pages.Used);
-        bool isWanted = used > disk.Held || facts.HasOwnAlarm || facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk));
+        DiskSpace disk = facts.Disk;
         long target = facts.HasOwnAlarm ? disk.Relief : disk.Limit;
-        long writeBytes = 2 * facts.WriteBytesMax;
         return new(SpaceLimits.Disk, disk.Limit, facts.Pages, DiskSpace.HistoryLevel)
         {
             Target = target,
-            IsFull = used + Math.Min(writeBytes, target / 5) >= target || disk.IsExhausted,
-            Held = isWanted && !disk.IsExhausted ? Math.Min(disk.Held, disk.Relief - writeBytes) : disk.Held,
+            IsFull = facts.Pages.Used + Math.Min(2 * facts.WriteBytesMax, target / 5) >= target || disk.IsExhausted || facts.DiskStanding != DiskStanding.Fit,
+            Mark = MarkOnDisk(facts),
             BlocksDeletion = facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk, IsDeletion: true)),
         };
+    }
+
+    /// <summary>
+    /// A compaction does not shrink the file. So history keeps the pages that it has, unless that keeps writes out. The history is that of all members:
+    /// one whose disk does not stop them takes none of it in vain.
+    /// </summary>
+    private static long MarkOnDisk(SpaceFacts facts)
+    {
+        (DiskSpace disk, long live) = (facts.Disk, facts.Pages.Used - facts.Pages.History);
+        if (facts.DiskStanding == DiskStanding.FullAlone)
+            return live < HistoryLimit.Kept * Math.Max(disk.HistoryMark, disk.Limit) ? disk.HistoryMark : facts.Pages.Used;
+        bool keepsWritesOut = facts.DiskStanding == DiskStanding.StopsWrites || facts.HasOwnAlarm || facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk));
+        return keepsWritesOut && !disk.IsExhausted ? Math.Min(disk.HistoryMark, disk.Relief - 2 * facts.WriteBytesMax) : disk.HistoryMark;
     }
 
     private DueDefragmentation? Routine()

@@ -170,14 +170,14 @@ internal sealed class FitnessMeter
         int append = Delay(_append.Lag, ElectionTicks);
         int apply = Math.Max(Delay(_apply.Lag, StallTicks), Delay(_database.Lag, DatabaseTicks));
         int pool = Delay(_pool.Wait, _period);
-        int unable = _healing.Serves && !_state.IsLeaving ? 0 : Successor.StalledDelay;
+        int unable = _healing.Serves && !_state.IsLeaving && _state.SpareBytes > 0 ? 0 : Successor.StalledDelay;
         int recent = Worst(_appendPeak.OnTick(append), _applyPeak.OnTick(apply), _poolPeak.OnTick(pool), unable);
         ulong[] unconnected = [.. connections.Where(static peer => peer.Ways != Dialled.BothWays).Select(static peer => peer.Id)];
 
         // An older leader reads only the priority, so that is withheld from it too.
         bool isSound = _healing is { Database.Damage: null, Step.State: HealingState.Healthy } && Worst(append, apply, pool, unable) == 0;
         bool reachesMajority = 2 * unconnected.Count(members.Voters.Contains) < members.Voters.Count;
-        return new FollowerReport(recent, isSound && reachesMajority ? _member.Options.LeaderPriority : 0, unconnected);
+        return new FollowerReport(recent, isSound && reachesMajority ? _member.Options.LeaderPriority : 0, unconnected, _state.SpareBytes);
     }
 
     private static int Worst(int append, int apply, int pool, int unable) => Successor.Notable(Math.Max(Math.Max(append, apply), Math.Max(pool, unable)));

@@ -26,7 +26,7 @@ internal sealed class Followers(int electionTicks, IPeerTransport peers, RaftNod
     public void OnHeartbeatResponse(HeartbeatResponse response)
     {
         if (response.Term == node.Term && _followers.TryGetValue(response.From, out Seen? follower))
-            (follower.Report, follower.SilentTicks) = (FollowerReport.Of(response), 0);
+            (follower.Report, follower.SilentTicks, follower.HasReported) = (FollowerReport.Of(response), 0, true);
     }
 
     /// <summary>Once for each tick.</summary>
@@ -62,6 +62,15 @@ internal sealed class Followers(int electionTicks, IPeerTransport peers, RaftNod
     public IEnumerable<Successor> Voters(ConfState members, IReadOnlyList<PeerConnection> connections) =>
         members.Voters.Where(_followers.ContainsKey).Select(id => Describe(id, _followers[id], connections.FirstOrDefault(connection => connection.Id == id)));
 
+    /// <summary>What a follower's disk can still take. One that is down takes nothing.</summary>
+    /// <returns>Null if it has not answered this leader yet.</returns>
+    public long? SpareBytesOf(ulong id)
+    {
+        if (!IsHeard(id))
+            return 0;
+        return _followers[id] is { HasReported: true, Report: var report } ? report.SpareBytes : null;
+    }
+
     private Successor Describe(ulong id, Seen follower, PeerConnection connection) => new(id)
     {
         Answers = 2 * follower.SilentTicks <= electionTicks,
@@ -86,6 +95,8 @@ internal sealed class Followers(int electionTicks, IPeerTransport peers, RaftNod
         public int LogDelay { get; set; }
 
         public FollowerReport Report { get; set; } = FollowerReport.None;
+
+        public bool HasReported { get; set; }
 
         /// <summary>At first it neither answers nor is known to be down.</summary>
         public long SilentTicks { get; set; } = electionTicks;

@@ -53,7 +53,13 @@ internal sealed class LeaderHandOver(LocalMember member, RaftNode node, FitnessM
 
     private void Improve(IReadOnlyList<Successor> successors, long now)
     {
-        if (successors.Any(static voter => IsFit(voter) && voter.Connection.IsLockedOut))
+        if (own.Report.SpareBytes == 0)
+        {
+            // The next write may stop this member. A voter whose disk is full too reports the delay of a stall.
+            IEnumerable<Successor> withSpace = successors.Where(static voter => voter is { CanTakeOver: true, Delay: < Successor.StalledDelay, ReachesAll: true });
+            TryFirst(withSpace, DiskFitness.FullReason, LogLevel.Warn, now);
+        }
+        else if (successors.Any(static voter => IsFit(voter) && voter.Connection.IsLockedOut))
         {
             // A follower that is locked out can lead: all members can dial it.
             IEnumerable<Successor> reachable = successors.Where(static voter => IsFit(voter) && (voter.ReachesAll || voter is { CutOff: [], Connection.IsLockedOut: true }));

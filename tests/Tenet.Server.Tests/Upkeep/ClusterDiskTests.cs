@@ -1,0 +1,167 @@
+using Google.Protobuf;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Tests.Cluster;
+using Tenet.Server.Tests.SelfHealing;
+using Tenet.Server.Tests.Support;
+using Tenet.State.Apply;
+
+namespace Tenet.Server.Tests.Upkeep;
+
+/// <summary>A full disk is the trouble of its member, until no majority has space.</summary>
+public sealed class ClusterDiskTests
+{
+    /// <summary>Less than the reserve, and enough for the writes of a test.</summary>
+    private const int LeftBytes = 3 << 20;
+
+    private static readonly string Large = new('v', 100_000);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Theory]
+    [InlineData(3, false, LeftBytes)]
+    [InlineData(3, true, LeftBytes)]
+    [InlineData(3, true, 900_000)]
+    [InlineData(5, true, LeftBytes)]
+    public void A_full_minority_takes_writes_is_not_ready_and_does_not_lead(int size, bool hasLeader, int leftBytes)
+    {
+        TestCluster cluster = TestCluster.Started(size);
+        ClusterMemberUnderTest[] full = [.. cluster.Members.OrderBy(member => (member == cluster.Leader) != hasLeader).Take(size / 2)];
+        Fill(cluster, leftBytes, full);
+
+        Assert.DoesNotContain(cluster.Leader, full);
+        foreach (ClusterMemberUnderTest member in cluster.Members)
+        {
+            cluster.Put(member, "k", Large);
+            cluster.Run(member.Running.Kv.DeleteRange(new() { Key = ByteString.CopyFromUtf8("k") }, cluster.Call));
+            Assert.Equal(full.Contains(member) ? "the disk of this member is full" : null, Readiness(cluster, member));
+        }
+
+        Assert.StartsWith("A majority has space", Finding(cluster, full[0]).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain(cluster.Members, static member => member.Log.Has("raising alarm"));
+        Free(cluster, full);
+        Assert.All(cluster.Members, member => Assert.Null(Readiness(cluster, member)));
+    }
+
+    [Fact]
+    public void The_first_write_at_a_full_member_waits_for_the_word_of_the_leader()
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest full = cluster.FollowerOf(cluster.Leader);
+        Fill(cluster, LeftBytes, full);
+        full.CutPower(full.Disk.Clone());
+        full.Start();
+        cluster.Put(full, "k", "v");
+    }
+
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(3, 2)]
+    [InlineData(3, 3)]
+    [InlineData(4, 2)]
+    public void Without_a_majority_that_has_space_the_alarm_stops_writes_and_all_stay_ready(int size, int count)
+    {
+        TestCluster cluster = TestCluster.Started(size);
+        ClusterMemberUnderTest[] full = [.. cluster.Members.Take(count)];
+        Fill(cluster, LeftBytes, full);
+        foreach (ClusterMemberUnderTest member in cluster.Members)
+        {
+            Assert.Equal(full.Contains(member) ? LimitErrors.DiskIsFull : EtcdErrors.NoSpace, Refusal(cluster, member));
+            Assert.Null(Readiness(cluster, member));
+        }
+
+        Assert.StartsWith("No majority", Finding(cluster, full[0]).Text, StringComparison.Ordinal);
+        Free(cluster, full[((size - 1) / 2)..]);
+        cluster.Members.ForEach(member => cluster.Put(member, "k", "v"));
+    }
+
+    [Fact]
+    public void A_member_that_is_down_has_no_space_and_an_election_does_not_end_the_alarm()
+    {
+        TestCluster cluster = TestCluster.Started(5);
+        ClusterMemberUnderTest[] others = [.. cluster.Members.Where(member => member != cluster.Leader)];
+        Fill(cluster, LeftBytes, others[0], others[1]);
+        others[2].Stop();
+        cluster.Put(others[0], "k", "during a short restart");
+        cluster.RunFor(4 * Second);
+        Assert.Equal(EtcdErrors.NoSpace, Refusal(cluster, cluster.Leader));
+
+        Harm.MakeLeader(cluster, others[3]);
+        cluster.RunFor(4 * Second);
+        Assert.False(others[0].Log.Has("disarmed alarm"));
+
+        others[2].Start();
+        cluster.RunFor(2 * Second);
+        cluster.Put(others[0], "k", "v");
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_writer_at_the_only_large_disk_does_not_outrun_the_others()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => options with { QuotaBackendBytes = 1 << 30 });
+        ClusterMemberUnderTest large = cluster.Leader;
+        Fill(cluster, 40 << 20, cluster.FollowerOf(large), cluster.FollowerOf(large, 1));
+        string value = new('v', 1 << 20);
+        RefusalException refusal = Assert.Throws<RefusalException>(() => Enumerable.Range(0, 45).Select(number => cluster.Put(large, $"k{number}", value)).ToList());
+        cluster.CommitDatabases();
+        Assert.Equal(EtcdErrors.NoSpace, refusal.Error);
+        Assert.All(cluster.Members, static member => Assert.Null(member.Failure));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2 << 20)]
+    public void A_disk_that_others_fill_raises_no_alarm_and_erases_nothing(int leftBytes)
+    {
+        TestCluster cluster = TestCluster.Started(configure: Kept);
+        for (int i = 0; i < 5; i++)
+            cluster.Put(cluster.Leader, "k", Large);
+        cluster.CommitDatabases();
+        ClusterMemberUnderTest full = cluster.FollowerOf(cluster.Leader);
+        Fill(cluster, leftBytes, full);
+
+        Assert.Equal((-1, 0), (cluster.Leader.Running.Engine.Data.Store.CompactRevision, cluster.Leader.Running.Engine.Data.Alarms.All.Count));
+        Assert.Matches(@"^Other files take 1\.\d GB of the disk, and the database", Finding(cluster, full).Remedy);
+    }
+
+    [Fact]
+    public void A_full_minority_takes_no_history_when_live_data_makes_its_file_grow()
+    {
+        TestCluster cluster = TestCluster.Started(configure: Kept);
+        Fill(cluster, LeftBytes, cluster.FollowerOf(cluster.Leader));
+        for (int i = 0; i < 10; i++)
+        {
+            cluster.Put(cluster.Leader, $"new{i}", Large);
+            cluster.Put(cluster.Leader, "rewritten", Large[..5_000]);
+            cluster.CommitDatabases();
+            cluster.RunFor(Second / 2);
+        }
+
+        Assert.Equal(-1, cluster.Leader.Running.Engine.Data.Store.CompactRevision);
+    }
+
+    private static MemberOptions Kept(MemberOptions options) => options with { Upkeep = true, QuotaMode = QuotaMode.InUse };
+
+    private static void Fill(TestCluster cluster, long leftBytes, params ClusterMemberUnderTest[] members)
+    {
+        foreach (ClusterMemberUnderTest member in members)
+            (member.Disk.CapacityBytes, member.Disk.ForeignBytes) = (member.Disk.OccupiedBytes + leftBytes, 1_500_000_000);
+        cluster.RunFor(4 * Second);
+    }
+
+    private static void Free(TestCluster cluster, ClusterMemberUnderTest[] members)
+    {
+        foreach (ClusterMemberUnderTest member in members)
+            (member.Disk.CapacityBytes, member.Disk.ForeignBytes) = (long.MaxValue, 0);
+        cluster.RunFor(2 * Second);
+    }
+
+    private static EtcdError Refusal(TestCluster cluster, ClusterMemberUnderTest member) => Assert.Throws<RefusalException>(() => cluster.Put(member, "k", "v")).Error;
+
+    private static string? Readiness(TestCluster cluster, ClusterMemberUnderTest member) => cluster.Run(member.Running.ProbeReadAsync(serializable: false, default));
+
+    private static Finding Finding(TestCluster cluster, ClusterMemberUnderTest member) =>
+        cluster.Run(member.Running.CallAsync(Routes.Report, new ReportRequest(), new TestCall())).Findings.Single(static finding => finding.Code == "disk-full");
+}
