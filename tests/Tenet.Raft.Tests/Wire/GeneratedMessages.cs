@@ -126,11 +126,18 @@ internal static class GeneratedMessages
                 sparse.Snapshot = Assigned(full.Snapshot);
                 break;
             case Pb.MessageType.MsgHeartbeat:
+                // Only Tenet assigns reject and logTerm here (docs/spec/fitness.md).
                 sparse.Commit = full.Commit;
+                if (full.Reject)
+                    sparse.Reject = true;
+                if (full.LogTerm > 0)
+                    sparse.LogTerm = full.LogTerm;
                 AddContext(sparse, full);
                 break;
             case Pb.MessageType.MsgHeartbeatResp:
                 // Only Tenet assigns more than the context here, and reject in the next kind (docs/spec/fitness.md, docs/spec/sites.md).
+                if (full.LogTerm > 0)
+                    sparse.LogTerm = full.LogTerm;
                 if (full.Reject)
                     sparse.Reject = true;
                 if (full.RejectHint > 0)
