@@ -80,7 +80,7 @@ long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
 long overload        300s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
-long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall' reads=tests/gray alone=yes
+long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall faketime' reads=tests/gray alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/Tenet.TestSupport tests/change-of-ca.sh :!*.md' alone=yes
 long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
 long credentials     240s  project=Interop needs='native etcd' tests='.Setup.CredentialTests. .Setup.SecretTests.' reads='docs/operations/credentials.md eng/get-released.sh'

@@ -108,6 +108,9 @@ public sealed class BoltDatabase : IDisposable
     /// <summary>The duration of this process's last commit. Read it on the committing thread.</summary>
     public BoltCommitTimes LastCommit { get; internal set; }
 
+    /// <summary>The size of the pages that the last commit has written. For the committing thread only.</summary>
+    internal long LastCommitBytes { get; private set; }
+
     /// <summary>True if writes are refused.</summary>
     public bool IsReadOnly => _options.ReadOnly;
 
@@ -304,6 +307,7 @@ public sealed class BoltDatabase : IDisposable
             _verified.Grow(meta.HighWater);
         }
 
+        LastCommitBytes = pages.TotalBytes;
         _pageWriter.Begin(_file);
         pages.WriteTo(_pageWriter, _verified);
         _pageWriter.Flush();

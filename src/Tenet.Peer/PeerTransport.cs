@@ -190,6 +190,8 @@ public sealed class PeerTransport : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };
 
+    ClockOffset? IPeerTransport.ClockOf(ulong memberId) => Find(memberId)?.Clock;
+
     void IPeerTransport.Redirect(ulong memberId, string url)
     {
         if (UsableUrls([url]) is [var usable])

@@ -90,6 +90,9 @@ public sealed record VoteRequest(ulong To, ulong From, ulong Term, bool PreVote,
 
     /// <inheritdoc/>
     public override MessageType Type => PreVote ? MessageType.MsgPreVote : MessageType.MsgVote;
+
+    /// <summary>What the sender knows of earlier elections.</summary>
+    internal IReadOnlyList<LostLeader> LostLeaders { get; init; } = [];
 }
 
 /// <summary>The answer to a <see cref="VoteRequest"/>.</summary>
@@ -103,6 +106,9 @@ public sealed record VoteResponse(ulong To, ulong From, ulong Term, bool PreVote
 {
     /// <inheritdoc/>
     public override MessageType Type => PreVote ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp;
+
+    /// <summary>What the sender knows of earlier elections.</summary>
+    internal IReadOnlyList<LostLeader> LostLeaders { get; init; } = [];
 }
 
 /// <summary>A snapshot for a follower whose next entries the leader no longer has.</summary>
@@ -186,6 +192,9 @@ public sealed record TimeoutNow(ulong To, ulong From, ulong Term) : Message(To, 
 
     /// <summary>True if an operator has chosen the receiver. Raft ignores it, here and in etcd.</summary>
     internal bool IsChoice { get; init; }
+
+    /// <summary>What the sender knows of earlier elections.</summary>
+    internal IReadOnlyList<LostLeader> LostLeaders { get; init; } = [];
 }
 
 /// <summary>A request for a read index: the index that must be applied before a read that starts now is answered.</summary>

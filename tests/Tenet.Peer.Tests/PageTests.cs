@@ -184,6 +184,15 @@ public sealed class PageTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_stall_is_told_and_read(bool isStalled)
+    {
+        _node.Member.IsStalled = isStalled;
+        Assert.Equal(isStalled, (await _node.Transport.Client.GetStandingAsync(_node.Url, asker: null, CancellationToken.None)).IsStalled);
+    }
+
     [Fact]
     public async Task Versions_are_told_and_read()
     {

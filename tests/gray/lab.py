@@ -142,10 +142,23 @@ class Member:
         status, text = self.page(path)
         return status == 503 and reason in text
 
-    def findings(self):
-        """The codes that tenetctl status shows for the whole cluster."""
+    def status(self):
+        """The findings that tenetctl status shows for the whole cluster."""
         command = [f"{PROGRAMS}/tenetctl/tenetctl", f"--endpoints={self.url}", "status", "-w", "json"]
-        return {finding["code"] for finding in json.loads(subprocess.run(command, stdout=subprocess.PIPE, env=os.environ | {"NO_PROXY": "*"}).stdout)["findings"]}
+        return json.loads(subprocess.run(command, stdout=subprocess.PIPE, env=os.environ | {"NO_PROXY": "*"}).stdout)["findings"]
+
+    def findings(self):
+        return {finding["code"] for finding in self.status()}
+
+    def problems(self):
+        """The code of each finding above info, with the names of its members."""
+        return [(finding["code"], set(finding.get("members", []))) for finding in self.status() if finding["level"] != "info"]
+
+    def watch(self, key, timeout):
+        """Requires a leader, as Kubernetes does."""
+        answers = self.stream("watch", {"create_request": {"key": b64(key)}}, timeout, {"Grpc-Metadata-hasleader": "true"})
+        assert next(answers)["result"]["created"]
+        return answers
 
     def put(self, key="k", value="v", **more):
         return self.call("kv/put", {"key": b64(key), "value": b64(value), **more})

@@ -1,5 +1,7 @@
 """Gray failures: a member answers heartbeats, but cannot do its work. Each story runs in namespaces of its own (run.sh)."""
+import glob
 import os
+import pathlib
 import signal
 import socket
 import sys
@@ -40,6 +42,7 @@ def storage_outage(lab, reason):
         member.mount_disk()
     leader = lab.start()[0]
     lab.members[0].hold_lock()
+    watches = [member.watch("afterwards", 20) for member in lab.members]
     with lab.frozen(*lab.members):
         assert not attempt(leader.put)
         for member in lab.members:
@@ -51,6 +54,8 @@ def storage_outage(lab, reason):
     until("all are ready", lambda: all(member.passes("/readyz") for member in lab.members))
     until("status finds nothing", lambda: not leader.findings())
     assert leader.count("lock/") == 1
+    leader.put("afterwards")
+    assert all("events" in next(watch).get("result", {}) for watch in watches)
 
 
 @story(3)
@@ -68,8 +73,7 @@ def followers_disks_hang(lab):
     for member in lab.members:
         member.mount_disk()
     leader, first, second = lab.start()
-    watch = first.stream("watch", {"create_request": {"key": b64("other")}}, 20, {"Grpc-Metadata-hasleader": "true"})
-    assert next(watch)["result"]["created"]
+    watch = first.watch("other", 20)
     with lab.frozen(first):
         leader.put()
         assert "no leader" in str(next(watch))
@@ -132,6 +136,56 @@ def the_leader_cannot_apply(lab):
         until("it is not ready", lambda: leader.fails("/readyz", "not being applied"))
         until("it hands over", lambda: not leader.leads())
     lab.require_writes()
+
+
+@story(3)
+def a_slow_disk(lab):
+    for member in lab.members:
+        member.mount_disk()
+    leader, slow, _ = lab.start()
+
+    def is_named():
+        for _ in range(3):
+            with lab.frozen(slow):
+                leader.put()
+                time.sleep(0.8)
+            slow.put()
+        return leader.problems() == [("disk-slow", {slow.name})]
+    until("status names it", is_named, 60)
+    until("status finds nothing", lambda: all(slow.put() for _ in range(200)) and not leader.findings(), 150)
+
+
+@story(3)
+def leaders_crash_beside_etcd(lab):
+    """The others hand over to each other, so that they crash in turns. etcd votes each time."""
+    etcd, *tenets = lab.members
+    etcd.program = ETCD
+    lab.start()
+    for victim in 2 * tenets:
+        until("status finds no problem", lambda: not victim.problems())
+        target = {"targetID": victim.put()["header"]["member_id"]}
+        until("it leads", lambda: victim.leads() or not next(lab.leader().stream("maintenance/transfer-leadership", target, 10)))
+        lab.require_writes()
+        victim.end(signal.SIGKILL)
+        until("the others go on", etcd.put)
+        victim.start()
+        lab.require_writes()
+    until("status names them", lambda: etcd.problems() == [("elections-frequent", {member.name for member in tenets})])
+
+
+@story(3)
+def a_wrong_clock_beside_etcd(lab):
+    etcd, wrong, right = lab.members
+    clock = pathlib.Path(ROOT, "clock")
+    clock.write_text("+3d")
+    etcd.program = ETCD
+    wrong.variables = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME_TIMESTAMP_FILE": str(clock), "FAKETIME_CACHE_DURATION": "1",
+                       "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0", "FAKETIME_DISABLE_SHM": "1"}
+    lab.start()
+    until("status names it", lambda: right.problems() == [("clocks-differ", {wrong.name})])
+    throughout("it names no other", lambda: right.problems() == [("clocks-differ", {wrong.name})], 10)
+    clock.write_text("+0")
+    until("status finds no problem", lambda: not right.problems())
 
 
 def preferred_returns(lab, closed):

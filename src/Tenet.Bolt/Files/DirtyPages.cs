@@ -19,6 +19,8 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
     /// <summary>The bytes of a page before its checksum.</summary>
     public int ContentBytes => pageSize - PageChecksum.Bytes;
 
+    public long TotalBytes => _pages.Sum(static page => page.Pages) * pageSize;
+
     /// <summary>The time spent merging nodes.</summary>
     public TimeSpan Merging { get; set; }
 

@@ -55,6 +55,9 @@ internal sealed class PeerLink : IAsyncDisposable
 
     public PeerActivity Activity { get; }
 
+    /// <inheritdoc cref="PeerProber.Clock"/>
+    public ClockOffset? Clock => _prober.Clock;
+
     /// <summary>True if the peer has opened both streams.</summary>
     public bool HasStreams => Volatile.Read(ref _appends) is not null && Volatile.Read(ref _messages) is not null;
 

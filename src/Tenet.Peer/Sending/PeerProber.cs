@@ -1,9 +1,11 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Net;
+using Tenet.Server.Peers;
 
 namespace Tenet.Peer.Sending;
 
@@ -16,7 +18,6 @@ internal sealed class PeerProber : IAsyncDisposable
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ReportIntervalUnhealthy = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromSeconds(1);
 
     private readonly PeerContext _context;
     private readonly PeerLink _link;
@@ -24,7 +25,7 @@ internal sealed class PeerProber : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
     private TimeSpan _smoothed;
-    private TimeSpan _clockDifference;
+    private volatile StrongBox<ClockOffset>? _clock;
     private long _reportAt;
 
     public PeerProber(PeerContext context, PeerLink link)
@@ -35,6 +36,9 @@ internal sealed class PeerProber : IAsyncDisposable
         _reportAt = context.Clock.GetTimestamp() + context.Clock.TimestampsOf(ReportIntervalUnhealthy);
         _running = Task.Run(RunAsync);
     }
+
+    /// <summary>The peer's clock at the last probe; null if that has failed.</summary>
+    public ClockOffset? Clock => _clock?.Value;
 
     /// <summary>Stops probing.</summary>
     public async ValueTask DisposeAsync()
@@ -54,6 +58,8 @@ internal sealed class PeerProber : IAsyncDisposable
             while (true)
             {
                 string? problem = await ProbeAsync(interval);
+                if (problem is not null)
+                    _clock = null;
                 Report(problem);
                 await Task.Delay(interval, _context.Clock, _stopping.Token);
             }
@@ -72,6 +78,7 @@ internal sealed class PeerProber : IAsyncDisposable
         string url = _link.Urls.Pick();
         try
         {
+            DateTimeOffset askedAt = _context.Clock.GetUtcNow();
             long startedAt = _context.Clock.GetTimestamp();
             using HttpRequestMessage request = new(HttpMethod.Get, url + "/raft/probing");
             using HttpResponseMessage response = await _context.Requests.SendAsync(request, end.Token);
@@ -82,7 +89,7 @@ internal sealed class PeerProber : IAsyncDisposable
             using JsonDocument answer = JsonDocument.Parse(body);
             if (!answer.RootElement.GetProperty("OK").GetBoolean())
                 return "the peer says that it is not well";
-            Measure(elapsed, answer.RootElement.GetProperty("Now").GetDateTimeOffset());
+            Measure(elapsed, ClockOffset.Of(askedAt, answer.RootElement.GetProperty("Now").GetDateTimeOffset(), _context.Clock.GetUtcNow()));
             return null;
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !_stopping.IsCancellationRequested)
@@ -91,11 +98,11 @@ internal sealed class PeerProber : IAsyncDisposable
         }
     }
 
-    private void Measure(TimeSpan roundTrip, DateTimeOffset now)
+    private void Measure(TimeSpan roundTrip, ClockOffset clock)
     {
         _roundTrips.Observe(roundTrip.TotalSeconds);
         _smoothed = _smoothed == TimeSpan.Zero ? roundTrip : _smoothed * 0.875 + roundTrip * 0.125;
-        _clockDifference = _context.Clock.GetUtcNow() - now - _smoothed / 2;
+        _clock = new(clock);
     }
 
     private void Report(string? problem)
@@ -110,10 +117,10 @@ internal sealed class PeerProber : IAsyncDisposable
                 "prober detected unhealthy status", new("remote-peer-id", _link.HexId), new("rtt", _smoothed), new("error", problem));
         }
 
-        if (_clockDifference.Duration() > ClockDifferenceMax)
+        if (Clock is { } clock && clock.IsFarFrom(default))
         {
             _context.Log.Warn(
-                "prober found high clock drift", new("remote-peer-id", _link.HexId), new("clock-drift", _clockDifference), new("rtt", _smoothed));
+                "prober found high clock drift", new("remote-peer-id", _link.HexId), new("clock-drift", -clock.Middle), new("rtt", _smoothed));
         }
     }
 }

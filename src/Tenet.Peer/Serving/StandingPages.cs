@@ -71,6 +71,7 @@ internal static class StandingPages
         IsStarting = root.TryGetProperty("starting", out JsonElement starting) && starting.GetBoolean(),
         RecordRevision = root.TryGetProperty("recordRevision", out JsonElement revision) ? revision.GetUInt64() : 0,
         IsDefragmenting = root.TryGetProperty("defragmenting", out JsonElement defragmenting) && defragmenting.GetBoolean(),
+        IsStalled = root.TryGetProperty("stalled", out JsonElement stalled) && stalled.GetBoolean(),
         IsSending = root.GetProperty("sending").GetBoolean(),
         Sent = root.TryGetProperty("sent", out JsonElement sent) ? new HistoryRange(sent.GetProperty("compactRevision").GetInt64(), sent.GetProperty("revision").GetInt64()) : null,
         DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
@@ -135,6 +136,8 @@ internal static class StandingPages
             json.WriteNumber("recordRevision", standing.RecordRevision);
         if (standing.IsDefragmenting)
             json.WriteBoolean("defragmenting", true);
+        if (standing.IsStalled)
+            json.WriteBoolean("stalled", true);
         json.WriteBoolean("heals", standing.Heals);
         json.WriteBoolean("damaged", standing.IsDamaged);
         json.WriteBoolean("starting", standing.IsStarting);

@@ -13,4 +13,7 @@ internal sealed partial class Finding
 
     /// <summary>The same, for what is not the fault of the member that reports it.</summary>
     public Finding OfCluster() => new(this) { IsOfCluster = true };
+
+    /// <summary>The same, for what concerns these members, whoever reports it.</summary>
+    public Finding OfMembers(IEnumerable<string> names) => new(OfCluster()) { Members = { names } };
 }

@@ -20,6 +20,9 @@ internal static class Phrases
         _ => $"{Math.Max(0, (long)time.TotalSeconds)} s",
     };
 
+    /// <summary>As <see cref="Duration"/>, but a short time keeps its fraction.</summary>
+    public static string Seconds(TimeSpan time) => time.TotalSeconds < 10 ? $"{time.TotalSeconds.ToString("0.##", CultureInfo.InvariantCulture)} s" : Duration(time);
+
     public static string Expires(TimeSpan left) => left > TimeSpan.Zero ? $"expires in {Duration(left)}" : $"expired {Duration(-left)} ago";
 
     /// <summary>Such as "a, b and c".</summary>

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Tenet.Raft.Wire;
 
 /// <summary>The wire form of a message: one shape for all kinds, where null means that the field is absent.</summary>
@@ -52,9 +54,11 @@ internal ref struct MessageFields
             case VoteRequest request:
                 (fields.LogTerm, fields.Index) = (request.LogTerm, request.Index);
                 fields.Context = request.Transfer ? CampaignTransfer : default(ReadOnlyMemory<byte>);
+                fields.Entries = AsEntries(request.LostLeaders);
                 break;
             case VoteResponse response:
                 fields.Reject = response.Reject ? true : null;
+                fields.Entries = AsEntries(response.LostLeaders);
                 break;
             case InstallSnapshot install:
                 fields.Snapshot = install.Snapshot;
@@ -73,8 +77,9 @@ internal ref struct MessageFields
                 fields.LogTerm = response.SpareBytes + 1;
                 fields.Entries = response.Unconnected.Count == 0 ? [] : response.Unconnected.Select(static id => new Entry { Index = id }).ToArray();
                 break;
-            case TimeoutNow { IsChoice: true }:
-                fields.Reject = true;
+            case TimeoutNow order:
+                fields.Reject = order.IsChoice ? true : null;
+                fields.Entries = AsEntries(order.LostLeaders);
                 break;
             case ReadIndexRequest request:
                 fields.Term = null;
@@ -107,9 +112,9 @@ internal ref struct MessageFields
                 OnlyTerm = Index is null && Reject is not true,
             },
             MessageType.MsgVote or MessageType.MsgPreVote => new VoteRequest(
-                To, From, term, (MessageType)Type == MessageType.MsgPreVote, logTerm, index, Context.Span.SequenceEqual(CampaignTransfer)),
+                To, From, term, (MessageType)Type == MessageType.MsgPreVote, logTerm, index, Context.Span.SequenceEqual(CampaignTransfer)) { LostLeaders = LostLeadersIn(Entries) },
             MessageType.MsgVoteResp or MessageType.MsgPreVoteResp => new VoteResponse(
-                To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false),
+                To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false) { LostLeaders = LostLeadersIn(Entries) },
             MessageType.MsgSnap => new InstallSnapshot(To, From, term, Snapshot ?? Raft.Snapshot.Empty),
             MessageType.MsgHeartbeat => new Heartbeat(To, From, term, Commit ?? 0, Context) { SpareBytes = SpareBytes, IsSpareUnknown = Reject ?? false },
             MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context)
@@ -121,12 +126,26 @@ internal ref struct MessageFields
                 Unconnected = Entries.Count == 0 ? [] : Entries.Select(static entry => entry.Index).ToArray(),
             },
             MessageType.MsgTransferLeader => new TransferLeader(To, From, term),
-            MessageType.MsgTimeoutNow => new TimeoutNow(To, From, term) { IsChoice = Reject ?? false },
+            MessageType.MsgTimeoutNow => new TimeoutNow(To, From, term) { IsChoice = Reject ?? false, LostLeaders = LostLeadersIn(Entries) },
             MessageType.MsgReadIndex => new ReadIndexRequest(To, From, Entries),
             MessageType.MsgReadIndexResp => new ReadIndexResponse(To, From, term, index, Entries),
             _ => new ForeignMessage(To, From, term, Type),
         };
     }
+
+    private static Entry[] AsEntries(IReadOnlyList<LostLeader> leaders) => [.. leaders.Select(AsEntry)];
+
+    private static Entry AsEntry(LostLeader leader)
+    {
+        byte[] age = new byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32BigEndian(age, leader.AgeSeconds);
+        return new Entry { Index = leader.Id, Term = leader.Term, Data = age };
+    }
+
+    private static LostLeader[] LostLeadersIn(IReadOnlyList<Entry> entries) => entries
+        .Where(static entry => entry.Data.Length == sizeof(uint))
+        .Select(static entry => new LostLeader(entry.Index, entry.Term, BinaryPrimitives.ReadUInt32BigEndian(entry.Data.Span)))
+        .ToArray();
 
     private static IReadOnlyList<Entry> Contiguous(ulong previous, IReadOnlyList<Entry> entries)
     {

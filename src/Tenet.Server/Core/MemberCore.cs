@@ -117,6 +117,9 @@ internal sealed class MemberCore
     private IFindingRules[] Rules() =>
     [
         new ConsensusRules(Local, State, Environment.Peers, Data.Members),
+        new ElectionRules(Engine.LostLeaders, Data.Members),
+        new ClockRules(Local, Environment.Peers, Data.Members),
+        new SyncRules(Local),
         new HealingRules(Local.Options, State, Healing, Engine.Healing.Peers, Engine.Votes, Engine.Copies, Data),
         new SpaceRules(Local, State, Data, Space, SpaceReports, Engine.Applying),
         new DiskRules(Local.Options, Environment),

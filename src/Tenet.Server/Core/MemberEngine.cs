@@ -42,6 +42,7 @@ internal sealed class MemberEngine
         Local = member;
         Environment = environment with { BackgroundFailed = failure => State.BackgroundFailure = failure };
         LeaderChanges = new LeaderChanges(environment.Completions);
+        LostLeaders = new LostLeaders(member.Clock);
         Events = new RecentEvents(member.Clock);
         Memory = MemoryPlan.Of(options, environment);
         Usage = new UsageLedger(Memory.BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log, scheduler: Environment.Scheduler);
@@ -112,6 +113,8 @@ internal sealed class MemberEngine
     public FeatureHooks Hooks { get; } = new();
 
     public LeaderChanges LeaderChanges { get; }
+
+    public LostLeaders LostLeaders { get; }
 
     public RecentEvents Events { get; }
 
@@ -365,7 +368,8 @@ internal sealed class MemberEngine
     }
 
     private ConsensusLoop NewConsensusLoop(MemoryStorage storage) =>
-        new(Local, State, Healing, Usage.Budget, Data.Memory.Plan, Events, LeaderChanges, Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members, Environment.Pool)
+        new(Local, State, Healing, Usage.Budget, Data.Memory.Plan, Events, LeaderChanges, LostLeaders,
+            Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members, Environment.Pool)
         {
             LeadershipLost = Tasks.Leases.OnLeadershipLost,
             LeaderKnown = Tasks.Versions.Wake,

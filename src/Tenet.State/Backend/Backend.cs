@@ -96,6 +96,9 @@ public sealed partial class Backend : IDisposable
     /// <summary>The duration of each part of the last commit. For the committing thread only.</summary>
     public BoltCommitTimes LastCommit => Volatile.Read(ref _database).LastCommit;
 
+    /// <inheritdoc cref="BoltDatabase.LastCommitBytes"/>
+    internal long LastCommitBytes => Volatile.Read(ref _database).LastCommitBytes;
+
     /// <summary>The number of open read transactions.</summary>
     public int OpenReads => Volatile.Read(ref _database).OpenReads;
 

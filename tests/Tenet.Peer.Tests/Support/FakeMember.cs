@@ -60,7 +60,9 @@ internal sealed class FakeMember(ulong memberId) : IPeerService
 
     History IPeerService.History => Own;
 
-    PeerStanding IPeerService.Standing(HealingPeer? asker) => new() { ClusterId = ClusterId, Members = Members.Members, Sent = Sent };
+    public bool IsStalled { get; set; }
+
+    PeerStanding IPeerService.Standing(HealingPeer? asker) => new() { ClusterId = ClusterId, Members = Members.Members, Sent = Sent, IsStalled = IsStalled };
 
     bool IPeerService.Admit(ulong peer, History history) => !Own.IsForkOf(Heard[peer] = history);
 

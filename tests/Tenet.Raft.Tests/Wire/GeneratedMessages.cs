@@ -46,6 +46,9 @@ internal static class GeneratedMessages
                 message.Entries[i].Index = unchecked(message.Index + 1 + (ulong)i);
         }
 
+        // Only entries with so much data tell of a lost leader.
+        if (IsOfElection(kind) && message.Entries is [var first, ..])
+            first.Data = ByteString.CopyFrom(BitConverter.GetBytes(random.Next(int.MaxValue)));
         return message;
     }
 
@@ -156,6 +159,17 @@ internal static class GeneratedMessages
                 break;
         }
 
+        // Only Tenet assigns these (docs/spec/fitness.md).
+        foreach (Pb.Entry lost in full.Entries.Where(entry => IsOfElection(full.Type) && entry.Data.Length == sizeof(uint)))
+        {
+            Pb.Entry entry = new() { Data = lost.Data };
+            if (lost.Term > 0)
+                entry.Term = lost.Term;
+            if (lost.Index > 0)
+                entry.Index = lost.Index;
+            sparse.Entries.Add(entry);
+        }
+
         return sparse;
     }
 
@@ -211,6 +225,9 @@ internal static class GeneratedMessages
 
     /// <summary>Numbers of every encoded length, zero and the largest one included.</summary>
     public static ulong Number(SeededRandom random) => random.Chance(0.2) ? 0 : random.NextUInt64() >> random.Next(64);
+
+    private static bool IsOfElection(Pb.MessageType kind) =>
+        kind is Pb.MessageType.MsgVote or Pb.MessageType.MsgVoteResp or Pb.MessageType.MsgPreVote or Pb.MessageType.MsgPreVoteResp or Pb.MessageType.MsgTimeoutNow;
 
     private static ByteString Bytes(SeededRandom random, int lengthMax)
     {

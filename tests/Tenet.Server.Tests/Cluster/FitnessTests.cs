@@ -1,6 +1,7 @@
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests.Cluster;
@@ -67,10 +68,13 @@ public sealed class FitnessTests
     }
 
     [Theory]
-    [InlineData("log")]
-    [InlineData("apply")]
-    public void A_stalled_member_ends_and_refuses_watches_that_require_a_leader_but_no_renewals(string loop)
+    [InlineData("log", false)]
+    [InlineData("log", true)]
+    [InlineData("apply", false)]
+    [InlineData("consensus", false)]
+    public void A_stalled_member_ends_and_refuses_watches_that_require_a_leader_but_no_renewals(string loop, bool isBesideEtcd)
     {
+        _cluster.Network.Kind = isBesideEtcd ? PeerKind.Etcd : PeerKind.Tenet;
         Task watch = Stream(Routes.Watch, needsLeader: true);
         Task[] others = [Stream(Routes.LeaseKeepAlive, needsLeader: true), Stream(Routes.Watch, needsLeader: false)];
         _first.Stalled = [loop];
@@ -84,6 +88,51 @@ public sealed class FitnessTests
         _first.Stalled = [];
         Run(0.2);
         Assert.False(Stream(Routes.Watch, needsLeader: true).IsCompleted);
+    }
+
+    [Theory]
+    [InlineData("log", false)]
+    [InlineData("log", true)]
+    [InlineData("apply", false)]
+    [InlineData("apply", true)]
+    [InlineData("consensus", false)]
+    public void A_stall_of_all_members_ends_no_watch(string loop, bool isBesideEtcd)
+    {
+        _cluster.Network.Kind = isBesideEtcd ? PeerKind.Etcd : PeerKind.Tenet;
+        Task[] watches = [.. _cluster.Members.Select(static member => Stream(member, Routes.Watch, needsLeader: true))];
+        _leader.Stalled = _first.Stalled = _second.Stalled = [loop];
+        Write(_leader);
+        Run(12);
+        Assert.All(_cluster.Members, static member => Assert.NotNull(member.State.Fitness.Stall));
+        Assert.DoesNotContain([.. watches, Stream(Routes.Watch, needsLeader: true)], static watch => watch.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(0.5, false)]
+    [InlineData(8, true)]
+    public void A_member_that_has_stalled_before_the_others_sends_watchers_away_only_if_it_has_seen_them_work(double seconds, bool sendsAway)
+    {
+        _first.Stalled = ["log"];
+        _cluster.Put(_leader, "a", "0");
+        Run(seconds);
+        _leader.Stalled = _second.Stalled = ["log"];
+        Write(_leader);
+        Run(12);
+        Assert.Equal([false, sendsAway, false], new[] { _leader, _first, _second }.Select(static member => Stream(member, Routes.Watch, needsLeader: true).IsCompleted));
+    }
+
+    [Fact]
+    public void A_stalled_member_that_loses_its_leader_ends_all_streams_that_require_one()
+    {
+        Task[] streams = [Stream(Routes.Watch, needsLeader: true), Stream(Routes.LeaseKeepAlive, needsLeader: true)];
+        _first.Stalled = ["apply"];
+        _cluster.Network.Hanging.UnionWith([_leader.ListensAt, _second.ListensAt]);
+        Write(_leader);
+        Run(8);
+        Assert.DoesNotContain(streams, static stream => stream.IsCompleted);
+        _cluster.Network.Connects = (from, to) => from != _first.Id && to != _first.Id;
+        Run(6);
+        Assert.All(streams, static stream => Assert.Equal(EtcdErrors.NoLeader.Message, stream.Exception?.InnerException?.Message));
     }
 
     [Fact]
@@ -200,10 +249,12 @@ public sealed class FitnessTests
         int Remove(ClusterMemberUnderTest member) => _cluster.Run(asked.Running.Cluster.MemberRemove(new() { ID = member.Id }, _cluster.Call)).Members.Count;
     }
 
-    private Task Stream(Route route, bool needsLeader)
+    private Task Stream(Route route, bool needsLeader) => Stream(_first, route, needsLeader);
+
+    private static Task Stream(ClusterMemberUnderTest member, Route route, bool needsLeader)
     {
         TestCall call = new() { Headers = { ["hasleader"] = needsLeader ? "true" : "" } };
-        return _first.Running.Gate.Stream(route, null, call, static context => new TaskCompletionSource().Task.WaitAsync(context.Cancellation));
+        return member.Running.Gate.Stream(route, null, call, static context => new TaskCompletionSource().Task.WaitAsync(context.Cancellation));
     }
 
     private string? Unready(ClusterMemberUnderTest member) => _cluster.Run(member.Running.ProbeReadAsync(serializable: false, default));

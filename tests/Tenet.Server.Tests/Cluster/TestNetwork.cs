@@ -24,6 +24,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Whether one member can open a connection to another. Messages use those of either.</summary>
     public Func<ulong, ulong, bool> Dials { get; set; } = static (_, _) => true;
 
+    /// <summary>What one member's probe learns of another's clock.</summary>
+    public Func<ulong, ulong, ClockOffset?> Clocks { get; set; } = static (_, _) => null;
+
     /// <summary>What a test wants to lose.</summary>
     public Predicate<Message> Loses { get; set; } = static _ => false;
 
@@ -246,6 +249,8 @@ internal sealed class TestNetwork(TimeProvider clock)
         bool IPeerTransport.IsOneWay(ulong memberId) => ConnectedSince(memberId) is not null && network.Dials(memberId, Local.MemberId) != network.Dials(Local.MemberId, memberId);
 
         bool IPeerTransport.IsDialledBy(ulong memberId) => network.Dials(memberId, Local.MemberId);
+
+        ClockOffset? IPeerTransport.ClockOf(ulong memberId) => network.Clocks(Local.MemberId, memberId);
 
         bool IPeerTransport.ConfirmsRenewals(ulong memberId) => network.Kind == PeerKind.Tenet;
 

@@ -18,7 +18,7 @@ internal sealed partial class Site(IReadOnlyList<Machine> machines, Volume share
     ];
 
     /// <summary>The load keeps one prefix full. The others are traces of the faults, and ask for nothing.</summary>
-    private static readonly string[] s_expectedFindings = ["prefix-nearly-full", "prefix-full", "prefix-refused-writes", "data-was-damaged", "caller-cut-off"];
+    private static readonly string[] s_expectedFindings = ["prefix-nearly-full", "prefix-full", "prefix-refused-writes", "data-was-damaged", "caller-cut-off", "elections-frequent"];
 
     public IReadOnlyList<Machine> Machines => machines;
 

@@ -38,7 +38,9 @@ internal sealed class CommitLoop(
         {
             long startedAt = member.Clock.GetTimestamp();
             backend.Commit(batch);
-            member.Metrics.BackendCommit.Observe(member.Clock.GetElapsedTime(startedAt).TotalSeconds);
+            TimeSpan took = member.Clock.GetElapsedTime(startedAt);
+            member.Metrics.BackendCommit.Observe(took.TotalSeconds);
+            member.Metrics.SlowCommits.Observe(took, backend.LastCommitBytes);
             BoltCommitTimes times = backend.LastCommit;
             member.Metrics.CommitRebalance.Observe(times.Rebalance.TotalSeconds);
             member.Metrics.CommitSpill.Observe(times.Spill.TotalSeconds);

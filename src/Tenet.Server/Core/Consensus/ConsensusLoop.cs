@@ -52,6 +52,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly LeaderHandOver _handOver;
     private readonly LeaderLoss _loss;
     private readonly FormerLeaders _formerLeaders;
+    private readonly ElectionCauses _elections;
     private readonly FirstElection _firstElection;
     private readonly AwaitingDisk _awaitingDisk;
     private readonly LogTail _tail;
@@ -79,6 +80,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         MemoryPlan memory,
         RecentEvents recentEvents,
         LeaderChanges leaderChanges,
+        LostLeaders lostLeaders,
         IPeerTransport peers,
         RaftNode node,
         MemoryStorage storage,
@@ -108,10 +110,11 @@ internal sealed class ConsensusLoop : ISharedTurn
         _snapshots = new SnapshotsUnderWay(member.Clock);
         _followers = new Followers(options.ElectionTicks, peers, node);
         _disks = new MajorityDisks(member, state, node, _followers);
-        _outbox = new PeerOutbox(member, peers, node, members, _apply, _snapshots, _disks);
+        _meter = new FitnessMeter(member, state, healing, peers, node, pool);
+        _elections = new ElectionCauses(lostLeaders, _meter);
+        _outbox = new PeerOutbox(member, peers, node, members, _apply, _snapshots, _disks, _elections);
         _awaitingDisk = new AwaitingDisk(state, node, _apply, _outbox);
         _appends = new PostedAppends(member, node);
-        _meter = new FitnessMeter(member, state, healing, peers, node, pool);
         _transfers = new LeaderTransfers(member.Options, member.Clock, peers, node);
         _priority = new LeaderPriority(member, state, node);
         _handOver = new LeaderHandOver(member, node, _meter, _priority);
@@ -479,6 +482,8 @@ internal sealed class ConsensusLoop : ISharedTurn
         {
             if (!_floor.Admits(message) || _lossDetection.Proves(message, _confState))
                 continue;
+            if (ElectionCauses.Concerns(message))
+                _elections.OnReceived(message);
             switch (message)
             {
                 case AppendEntries { Entries.Count: > 0 } when _healing.Database.RefusesEntries:
@@ -547,6 +552,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         for (int i = 0; i < ready.ReadStates.Count; i++)
             _reads.OnReadState(ready.ReadStates[i].Index, ready.ReadStates[i].Context.Span);
         _state.Term = _node.Term;
+        _elections.OnLeader(_node.Lead, _node.Term);
         if (RequestSpans.AreHeard && _node.Commit > _state.CommittedIndex)
             _state.Times.Committed(_node.Commit, _clock.GetTimestamp());
 

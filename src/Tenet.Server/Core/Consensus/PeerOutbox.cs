@@ -12,7 +12,8 @@ namespace Tenet.Server.Consensus;
 /// latest applied state, because an earlier state may not include the receiver as a member yet.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots, MajorityDisks disks)
+internal sealed class PeerOutbox(
+    LocalMember member, IPeerTransport peers, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots, MajorityDisks disks, ElectionCauses elections)
 {
     private readonly Dictionary<MemberId, long> _heartbeatAt = [];
     private readonly long _heartbeatTimeout = member.Clock.TimestampsOf(2 * member.Options.HeartbeatInterval);
@@ -37,9 +38,11 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
             return;
         LookForRemoved();
         List<Message>? kept = null;
+        bool needsMarks = false;
         for (int i = 0; i < messages.Count; i++)
         {
             Message message = messages[i];
+            needsMarks |= NeedsMark(message);
             if (!IsSuperseded(messages, i) && Goes(message, now))
             {
                 kept?.Add(message);
@@ -53,7 +56,7 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
         }
 
         messages = kept ?? messages;
-        if (Chosen != 0 || ((!Report.IsEmpty || disks.HasNews) && messages.Any(static message => message is HeartbeatResponse or Heartbeat)))
+        if (needsMarks)
             messages = [.. messages.Select(Marked)];
         if (messages.Count > 0)
             peers.Send(messages);
@@ -96,11 +99,19 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
         return false;
     }
 
+    private bool NeedsMark(Message message) => message switch
+    {
+        HeartbeatResponse => !Report.IsEmpty,
+        Heartbeat => disks.HasNews,
+        _ => ElectionCauses.Concerns(message),
+    };
+
     private Message Marked(Message message) => message switch
     {
         HeartbeatResponse response => Report.AddTo(response),
         Heartbeat heartbeat when disks.HasNews => disks.AddTo(heartbeat),
-        TimeoutNow order when order.To == Chosen => order with { IsChoice = true },
+        TimeoutNow order when order.To == Chosen => elections.OnSending(order with { IsChoice = true }),
+        _ when ElectionCauses.Concerns(message) => elections.OnSending(message),
         _ => message,
     };
 

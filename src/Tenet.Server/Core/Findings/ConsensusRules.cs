@@ -47,7 +47,7 @@ internal sealed class ConsensusRules(LocalMember member, IEngineView state, IPee
         report.HeardIds.AddRange(heard.Where(id => peers.ConnectedSince(id) is not null));
     }
 
-    private static string NameOf(ClusterMember peer) => peer.Name.Length > 0 ? peer.Name : peer.HexId;
+    public static string NameOf(ClusterMember peer) => peer.Name.Length > 0 ? peer.Name : peer.HexId;
 
     private static Finding Unreachable(ClusterMember peer) => Finding.Of(
         "peer-unreachable", Levels.Warning, $"No connection to {NameOf(peer)}",

@@ -114,7 +114,7 @@ internal sealed class CallGate(
 
     private async Task WithLeaderAsync(Route route, CallContext context, Func<CallContext, Task> handler)
     {
-        // Renewals need no disk. If all members are stalled, clients would lose leases that they could have kept.
+        // Renewals need no disk, so a stalled member serves them as well as any other.
         bool outlastsStall = route == Routes.LeaseKeepAlive;
         if (leaderWatch.IsStalled && !outlastsStall)
             throw EtcdErrors.NoLeader.ToException();

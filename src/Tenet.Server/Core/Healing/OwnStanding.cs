@@ -33,6 +33,7 @@ internal sealed class OwnStanding(LocalMember member, EngineState state, Healing
             Heals = member.Options.SelfHeal,
             IsDamaged = healing.Database.Damage is not null || !healing.Serves,
             IsStarting = healing.IsStarting,
+            IsStalled = state.Fitness.Stall is { BlocksCalls: true },
             IsSending = data.Backend.SendsUnderWay > 0,
             Sent = state.Sent,
             DatabaseBytes = data.Backend.Size,

@@ -5,9 +5,10 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// Cancels streams that require a leader when there is none: it checks once per election timeout, and cancels them after three checks
-/// without a leader (docs/spec/api.md, 2.1). A member whose work stands still does the same, because its watchers would miss what the others commit.
+/// without a leader (docs/spec/api.md, 2.1). A member whose work stands still does the same if another one is ahead, because its watchers
+/// would miss events.
 /// </summary>
-internal sealed class LeaderWatch(LocalMember member, IEngineView state, Completions completions)
+internal sealed class LeaderWatch(LocalMember member, IEngineView state, PeersAhead ahead, Completions completions)
 {
     private const int ChecksMax = 3;
 
@@ -25,7 +26,7 @@ internal sealed class LeaderWatch(LocalMember member, IEngineView state, Complet
     public bool IsLeaderless => state.Lead == 0 && _checksWithoutLeader > 1;
 
     /// <summary>True while streams are ended for a stall.</summary>
-    public bool IsStalled => _stalledChecks >= ChecksMax && StandsStill;
+    public bool IsStalled => _stalledChecks >= ChecksMax && StandsStill && ahead.AreKnown;
 
     /// <summary>A starved pool could send the end of a stream no sooner than its events.</summary>
     private bool StandsStill => state.Fitness.Stall is { BlocksCalls: true, Work: not Work.Pool };
@@ -43,6 +44,10 @@ internal sealed class LeaderWatch(LocalMember member, IEngineView state, Complet
     {
         _checksWithoutLeader = state.Lead == 0 ? _checksWithoutLeader + 1 : 0;
         _stalledChecks = StandsStill ? _stalledChecks + 1 : 0;
+
+        // One check early, so that the answers are there in time. No sooner, because a peer that has stalled a moment later must have noticed.
+        if (_stalledChecks >= ChecksMax - 1 && !ahead.AreKnown)
+            ahead.Ask();
         bool endsAll = _checksWithoutLeader >= ChecksMax;
         if (!endsAll && !IsStalled)
             return;

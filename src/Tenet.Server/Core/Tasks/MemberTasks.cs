@@ -46,7 +46,7 @@ internal sealed class MemberTasks
         Compaction = new CompactionLoop(member, healing, environment.Completions, data.Store, data.Backend, pace, Timers.Signal, inboxes.ApplySignal.Set);
         Versions = new VersionLoop(
             member, state, healing, environment.Files, environment.Peers, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, Timers.Signal);
-        LeaderWatch = new LeaderWatch(member, state, environment.Completions);
+        LeaderWatch = new LeaderWatch(member, state, new PeersAhead(member, state, environment.Questions, data.Members), environment.Completions);
         Timers.Add(Leases);
         Timers.Add(Compaction);
         Timers.Add(Versions);

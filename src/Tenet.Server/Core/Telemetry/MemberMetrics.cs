@@ -118,6 +118,12 @@ internal sealed class MemberMetrics
     /// <summary>The durations of the same syncs, for tasks that must not slow them down.</summary>
     public LogSyncTimes LogSyncs { get; } = new();
 
+    /// <summary>The limit is that of etcd's alert etcdHighFsyncDurations.</summary>
+    public SlowSyncs SlowLogSyncs { get; } = new(TimeSpan.FromSeconds(0.5));
+
+    /// <summary>The limit is that of etcd's alert etcdHighCommitDurations.</summary>
+    public SlowSyncs SlowCommits { get; } = new(TimeSpan.FromSeconds(0.25));
+
     public Histogram WalWrite { get; }
 
     public Gauge WalBytes { get; }

@@ -51,6 +51,9 @@ public interface IPeerTransport
     /// <summary>True if a member said, when it was last connected, that as leader it renews leases only while a majority confirms it.</summary>
     internal bool ConfirmsRenewals(ulong memberId) => false;
 
+    /// <summary>A member's clock at the last probe; null if that has failed.</summary>
+    internal ClockOffset? ClockOf(ulong memberId) => null;
+
     /// <summary>The URLs of peers that have sent messages although they are not in the membership.</summary>
     internal IReadOnlyList<string> RemoteUrls => [];
 

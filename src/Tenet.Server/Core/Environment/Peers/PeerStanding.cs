@@ -56,6 +56,9 @@ internal sealed record PeerStanding
     /// <summary>True while it compares its data at its start. It may yet turn out to have another history.</summary>
     public bool IsStarting { get; init; }
 
+    /// <summary>True while its work stands still, so that it is not ready.</summary>
+    public bool IsStalled { get; init; }
+
     /// <summary>True while it verifies or sends its database.</summary>
     public bool IsSending { get; init; }
 
