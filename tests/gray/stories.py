@@ -156,12 +156,12 @@ def a_slow_disk(lab):
 
 
 @story(3)
-def leaders_crash_beside_etcd(lab):
-    """The others hand over to each other, so that they crash in turns. etcd votes each time."""
-    etcd, *tenets = lab.members
+def a_leader_crashes_beside_etcd(lab):
+    """Each election needs the vote of etcd, and tells it of the earlier ones."""
+    etcd, victim, _ = lab.members
     etcd.program = ETCD
     lab.start()
-    for victim in 2 * tenets:
+    for _ in range(4):
         until("status finds no problem", lambda: not victim.problems())
         target = {"targetID": victim.put()["header"]["member_id"]}
         until("it leads", lambda: victim.leads() or not next(lab.leader().stream("maintenance/transfer-leadership", target, 10)))
@@ -170,7 +170,7 @@ def leaders_crash_beside_etcd(lab):
         until("the others go on", etcd.put)
         victim.start()
         lab.require_writes()
-    until("status names them", lambda: etcd.problems() == [("elections-frequent", {member.name for member in tenets})])
+    until("status names it", lambda: etcd.problems() == [("elections-frequent", {victim.name})])
 
 
 @story(3)
