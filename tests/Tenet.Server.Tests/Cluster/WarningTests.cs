@@ -13,10 +13,10 @@ public sealed class WarningTests
     private TestCluster _cluster = null!;
 
     [Theory]
-    [InlineData(".wal", 0.45, 1, null)]
-    [InlineData(".wal", 0.55, 1, "syncs of its write-ahead log took more than 0.5 s, on average 0.55 s.")]
-    [InlineData(".wal", 0.55, 50, "syncs of its write-ahead log")]
-    [InlineData(".wal", 0.55, 150, null)]
+    [InlineData("/wal", 0.45, 1, null)]
+    [InlineData("/wal", 0.55, 1, "syncs of its write-ahead log took more than 0.5 s, on average 0.55 s.")]
+    [InlineData("/wal", 0.55, 50, "syncs of its write-ahead log")]
+    [InlineData("/wal", 0.55, 150, null)]
     [InlineData("/db", 0.1, 1, null)]
     [InlineData("/db", 0.15, 1, "commits of its database took more than 0.25 s, on average 0.3 s.")]
     public void A_disk_is_slow_if_more_than_one_sync_in_a_hundred_is(string file, double seconds, int oneIn, string? text)
@@ -37,10 +37,10 @@ public sealed class WarningTests
         Write(slices: 1, putsEach: 700);
         foreach (Action end in new Action[] { () => Write(slices: 1, putsEach: 700), () => Skip(minutes: 5) })
         {
-            OnSync(".wal", static () => 0.6);
+            OnSync("/wal", static () => 0.6);
             Write(slices: 6);
             Assert.Equal("A disk of n1 is slow", Assert.Single(Findings(_cluster[0])).Title);
-            OnSync(".wal", static () => 0);
+            OnSync("/wal", static () => 0);
             end();
             Assert.Equal("", Said());
         }
@@ -50,7 +50,7 @@ public sealed class WarningTests
     public void One_pause_of_an_idle_members_disk_is_no_slow_disk()
     {
         _cluster = TestCluster.Started(1);
-        OnSync("", static () => 1);
+        OnSync("/wal", static () => 1);
         Write(slices: 1, putsEach: 3);
         Run(60);
         Assert.Equal("", Said());
@@ -228,7 +228,7 @@ public sealed class WarningTests
     {
         public void Before(in DiskEvent operation)
         {
-            if (operation.IsSync && operation.Path.EndsWith(file, StringComparison.Ordinal))
+            if (operation.IsSync && operation.Path.Contains(file, StringComparison.Ordinal))
                 clock.Advance(TimeSpan.FromSeconds(seconds()));
         }
     }
