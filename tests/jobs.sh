@@ -81,6 +81,7 @@ long restarts        120s  project=Interop needs='native etcd' tests='.DataDirec
 long overload        300s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall faketime' reads=tests/gray alone=yes
+long sinks           180s  command=tests/sinks/run.sh needs='native firewall' reads='tests/sinks tests/gray/lab.py' alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/Tenet.TestSupport tests/change-of-ca.sh :!*.md' alone=yes
 long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
 long credentials     240s  project=Interop needs='native etcd' tests='.Setup.CredentialTests. .Setup.SecretTests.' reads='docs/operations/credentials.md eng/get-released.sh'
@@ -189,7 +190,7 @@ area checkout
 readme='README.md dev eng Tenet.slnx src apps tests bench packaging :!*/*.md'
 gate lint             25s  command=eng/lint.sh needs='linters release-tools' reads='.github .editorconfig'
 gate dev              20s  project=Dev needs=solution reads=.ci
-gate reference         5s  project=Reference
+gate reference         5s  project=Reference reads='tests/sinks/table.py docs/operations/sinks.md'
 long dev-long         60s  project=Dev reads=.ci
 long reference-long   20s  project=Reference
 long site            180s  command=eng/site/build.sh reads='*.md docs eng/site src' alone=yes

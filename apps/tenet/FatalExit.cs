@@ -25,6 +25,9 @@ internal static unsafe class FatalExit
     private static bool _hasStandardError;
     private static int _isEnding;
 
+    /// <summary>Writes the queued lines, which may say what has led to a bug. It waits for a limited time.</summary>
+    public static Action? FlushLog { get; set; }
+
     private static ReadOnlySpan<byte> OutOfMemoryLine =>
         "fatal error: out of memory. Raise --memory-limit, or the limit of the container, and start the member again. No acknowledged write is lost.\n"u8;
 
@@ -83,11 +86,12 @@ internal static unsafe class FatalExit
         _exit(exitCode);
     }
 
-    /// <summary>The stack trace of a bug is worth a try. The exit does not depend on it.</summary>
+    /// <summary>The last log lines and the stack trace of a bug are worth a try. The exit does not depend on them.</summary>
     private static ReadOnlySpan<byte> Describe(Exception failure)
     {
         try
         {
+            FlushLog?.Invoke();
             return Encoding.UTF8.GetBytes($"Unhandled exception. {failure}\n");
         }
         catch (OutOfMemoryException)

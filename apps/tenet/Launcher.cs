@@ -77,6 +77,7 @@ internal static class Launcher
 
         if (!options.EnablePprof)
             DiagnosticSocket.Remove();
+        FatalExit.FlushLog = log.Flush;
         using (machineLock)
         using (log)
         using (options.AuditLog)
@@ -120,6 +121,7 @@ internal static class Launcher
             flags = Complete(flags, rest, arguments, variables, log);
             if (flags.Text("pki-dir") is { Length: > 0 } pki)
                 machineLock = MachineLock.Take(pki, Configuration.Options(flags).Member);
+            log.Flush();
             log = Configuration.Log(flags).Open(TimeProvider.System);
             if (file.Length > 0)
                 log.Info("loaded server configuration, other configuration command line flags and environment variables will be ignored if provided", new LogField("path", file));
@@ -135,6 +137,7 @@ internal static class Launcher
             options?.AuditLog?.Dispose();
             if (refused is FlagsRefusedException { GoesToStandardError: true })
             {
+                log.Flush();
                 Console.Error.WriteLine(refused.Message);
                 return null;
             }

@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using OpenTelemetry.Trace;
+using Tenet.App.Logging;
 using Tenet.App.Machines;
 using Tenet.Foundation;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
 using Tenet.Server;
@@ -22,27 +24,30 @@ internal static class MemberProcess
     /// <summary>The time in which a member that has failed may close its listeners, and flush its audit log and traces.</summary>
     private const uint CleanUpSecondsMax = 30;
 
-    public static async Task<int> RunAsync(TenetOptions options, TracingSettings? tracing, ILog log, Action<string> greet, CancellationToken stop)
+    public static async Task<int> RunAsync(TenetOptions options, TracingSettings? tracing, ProcessLog log, Action<string> greet, CancellationToken stop)
     {
         using ITimer? resizing = HeapLimit.Enforce(options.Member.MemoryLimit, log);
-        using TracerProvider? spans = Tracing.Start(tracing, log);
+        SinkHealth collector = new(Sink.Traces, tracing?.Address.Authority ?? "");
+        using TracerProvider? spans = Tracing.Start(tracing, collector, log);
+        using SystemdNotifier systemd = new(log);
+        options = options with { Sinks = [collector, systemd.Health] };
         using StopSignals signals = new();
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);
         MachineKeeper? keeper = await MachineKeeper.StartAsync(options, TimeProvider.System, log);
         Task<Verdict> ended = keeper?.Ended ?? new TaskCompletionSource<Verdict>().Task;
         int code;
         await using (keeper)
-            code = ended.IsCompleted ? Failed : await ServeAsync(options, signals, ended, log, greet);
+            code = ended.IsCompleted ? Failed : await ServeAsync(options, signals, systemd, ended, log, greet);
         return ended.IsCompleted ? Report(await ended, options, log) : code;
     }
 
-    private static int Report(Verdict verdict, TenetOptions options, ILog log)
+    private static int Report(Verdict verdict, TenetOptions options, ProcessLog log)
     {
         LogField data = new("data", options.Member.MemberDirectory);
         if (verdict.Standing != Standing.Removed)
         {
             log.Fatal(verdict.Reason, data);
-            return verdict.Standing == Standing.Refused && Environment.GetEnvironmentVariable(ReadyNotification.SocketVariable) is not null ? StaysDown : Failed;
+            return verdict.Standing == Standing.Refused && Environment.GetEnvironmentVariable(SystemdNotifier.SocketVariable) is not null ? StaysDown : Failed;
         }
 
         log.Warn(verdict.Reason, data);
@@ -52,18 +57,19 @@ internal static class MemberProcess
     /// <summary>systemd takes an end before this message for a failure, whatever the exit code is.</summary>
     private static int EndAsRemoved()
     {
-        ReadyNotification.Send(NoLog.Instance);
+        using SystemdNotifier systemd = new(NoLog.Instance);
+        systemd.Announce(static () => false);
         return Done;
     }
 
-    private static int FailToStart(Exception problem, ILog log)
+    private static int FailToStart(Exception problem, ProcessLog log)
     {
         log.Warn("failed to start etcd", new LogField("error", problem.Message));
         log.Fatal("discovery failed", new LogField("error", problem.Message));
         return Failed;
     }
 
-    private static async Task<int> ServeAsync(TenetOptions options, StopSignals signals, Task ended, ILog log, Action<string> greet)
+    private static async Task<int> ServeAsync(TenetOptions options, StopSignals signals, SystemdNotifier systemd, Task ended, ProcessLog log, Action<string> greet)
     {
         using CancellationTokenSource starting = new();
         Task<TenetMember> start = TenetMember.StartAsync(options, log, starting.Token);
@@ -93,9 +99,8 @@ internal static class MemberProcess
 
         await using (member)
         {
-            ReadyNotification.Send(log);
+            systemd.Announce(() => member.IsAlive);
             greet(Greeting.Of(options, member.Urls));
-            using Watchdog? watchdog = Watchdog.Start(Environment.GetEnvironmentVariable, () => member.IsAlive, log);
             Task first = await Task.WhenAny(signals.Received, member.Failure, ended);
             if (first == ended)
             {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Tenet.App.Logging;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Processes;
 
@@ -63,9 +64,12 @@ internal sealed class StopSignals : IDisposable
         return exitCode;
     }
 
-    /// <summary>Writes etcd's log line.</summary>
-    public static void Log(PosixSignal signal, ILog log) =>
+    /// <summary>Writes etcd's log line. It and the lines of the stop get out even if the log's reader is far behind.</summary>
+    public static void Log(PosixSignal signal, ProcessLog log)
+    {
+        log.MakeRoom();
         log.Info("received signal; shutting down", new LogField("signal", signal == PosixSignal.SIGTERM ? "terminated" : "interrupt"));
+    }
 
     public void Dispose() => _registrations.ForEach(static registration => registration.Dispose());
 

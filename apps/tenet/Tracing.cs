@@ -2,6 +2,7 @@ using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Net;
 
@@ -18,8 +19,9 @@ internal sealed record TracingSettings(Uri Address, string ServiceName, string I
 internal static class Tracing
 {
     private const double Million = 1_000_000;
+    private const int AnswerBytesMax = 1 << 20;
 
-    public static TracerProvider? Start(TracingSettings? settings, ILog log)
+    public static TracerProvider? Start(TracingSettings? settings, SinkHealth collector, ILog log)
     {
         if (settings is null)
             return null;
@@ -41,31 +43,44 @@ internal static class Tracing
             {
                 exporter.Endpoint = settings.Address;
                 exporter.Protocol = OtlpExportProtocol.Grpc;
-                exporter.HttpClientFactory = () => new HttpClient(new CollectorCalls(log)) { Timeout = TimeSpan.FromMilliseconds(exporter.TimeoutMilliseconds) };
+                exporter.HttpClientFactory = () => new HttpClient(new CollectorCalls(collector, log)) { Timeout = TimeSpan.FromMilliseconds(exporter.TimeoutMilliseconds) };
             })
             .Build();
     }
 
-    /// <summary>Logs the first failure of a series, because the exporter drops spans silently.</summary>
-    private sealed class CollectorCalls(ILog log) : DelegatingHandler(Outgoing.OfProcess.Handler())
+    /// <summary>Notes how each export fares, and logs the first failure of a series. The exporter has a bounded queue and a thread, but drops spans silently.</summary>
+    private sealed class CollectorCalls(SinkHealth health, ILog log) : DelegatingHandler(Outgoing.OfProcess.Handler())
     {
-        private bool _isFailing;
-
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
+            health.BeginWrite();
             try
             {
                 HttpResponseMessage response = await base.SendAsync(request, cancellationToken);
-                _isFailing = false;
+                await response.Content.LoadIntoBufferAsync(AnswerBytesMax, cancellationToken);
+                End(Refusal(response));
                 return response;
             }
-            catch (Exception failure) when (!_isFailing)
+            catch (Exception failure)
             {
-                _isFailing = true;
-                string reason = failure is OperationCanceledException ? "no answer in time" : failure.GetBaseException().Message;
-                log.Warn("failed to send traces; check --distributed-tracing-address and the collector", new("address", request.RequestUri!.Authority), new("error", reason));
+                End(failure is OperationCanceledException ? "no answer in time" : failure.GetBaseException().Message);
                 throw;
             }
+        }
+
+        private static string? Refusal(HttpResponseMessage response)
+        {
+            if (!response.IsSuccessStatusCode)
+                return $"the collector answers with HTTP status {response.StatusCode:D}";
+            string? code = response.Headers.Concat(response.TrailingHeaders).FirstOrDefault(static header => header.Key == "grpc-status").Value?.FirstOrDefault();
+            return code is null or "0" ? null : $"the collector answers with gRPC code {code}";
+        }
+
+        private void End(string? problem)
+        {
+            if (problem is not null && !health.HasFailed)
+                log.Warn("failed to send traces; check --distributed-tracing-address and the collector", new("address", health.Place), new("error", problem));
+            health.EndWrite(problem);
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Tenet.Client.Discovery;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Randomness;
@@ -114,6 +115,7 @@ internal sealed class MemberRun : IAsyncDisposable
             {
                 Files = files,
                 Log = log,
+                Sinks = [.. (log as IQueuedLog)?.Outputs ?? [], HostCalls.Meters.Health, HostCalls.Traces.Health, peers.Transport.Addresses.Health, .. options.Sinks],
                 Metrics = metrics,
                 Peers = peers.Transport,
                 Archive = options.Archive,

@@ -89,7 +89,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     }
 
     /// <summary>The host gets the lines, instruments and spans of an event before it learns of the event, because it may end its process then.</summary>
-    private Task FlushAsync() => Task.WhenAll((log as GuardedLog)?.FlushAsync() ?? Task.CompletedTask, HostCalls.Meters.FlushAsync(), HostCalls.Traces.FlushAsync());
+    private Task FlushAsync() => Task.WhenAll((log as IQueuedLog)?.FlushAsync() ?? Task.CompletedTask, HostCalls.Meters.FlushAsync(), HostCalls.Traces.FlushAsync());
 
     private async Task SuperviseAsync()
     {

@@ -209,6 +209,9 @@ public sealed record TenetOptions
     /// <summary>Null unless the cluster has a CA of its own.</summary>
     internal IMachine? Machine { get; init; }
 
+    /// <summary>The sinks that the program feeds itself, for the member's findings.</summary>
+    internal IReadOnlyList<Foundation.Guests.SinkHealth> Sinks { get; init; } = [];
+
     /// <summary>The flags behind these options, for <c>tenetctl status --bundle</c>.</summary>
     internal IReadOnlyList<string> ShownSettings { get; init; } = [];
 

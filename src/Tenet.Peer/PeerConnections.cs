@@ -25,6 +25,7 @@ internal sealed class PeerConnections : HttpMessageHandler
     private readonly PeerTransportOptions _options;
     private readonly TlsClient _tls;
     private readonly HostDialer _dialer;
+    private readonly PeerAddresses _addresses;
     private readonly TimeSpan _silenceMax;
     private readonly bool _isForStreams;
 
@@ -34,9 +35,10 @@ internal sealed class PeerConnections : HttpMessageHandler
     private readonly HttpMessageInvoker _socketFiles;
     private readonly RenewedPool _secureSocketFiles;
 
-    private PeerConnections(PeerTransportOptions options, bool reuse)
+    private PeerConnections(PeerTransportOptions options, PeerAddresses addresses, bool reuse)
     {
         _options = options;
+        _addresses = addresses;
         _tls = options.Tls ?? new TlsClient(TlsSettings.None, options.Log);
         _isForStreams = !reuse;
         _dialer = _isForStreams ? new HostDialer(CreateSocket) { Connect = StreamSocket.ConnectAsync } : new HostDialer(CreateSocket);
@@ -49,10 +51,10 @@ internal sealed class PeerConnections : HttpMessageHandler
     }
 
     /// <summary>Creates a client that reuses its connections.</summary>
-    public static HttpMessageInvoker ForRequests(PeerTransportOptions options) => new(new PeerConnections(options, reuse: true));
+    public static HttpMessageInvoker ForRequests(PeerTransportOptions options, PeerAddresses addresses) => new(new PeerConnections(options, addresses, reuse: true));
 
     /// <summary>Creates a client that opens a new connection for each stream.</summary>
-    public static HttpMessageInvoker ForStreams(PeerTransportOptions options) => new(new PeerConnections(options, reuse: false));
+    public static HttpMessageInvoker ForStreams(PeerTransportOptions options, PeerAddresses addresses) => new(new PeerConnections(options, addresses, reuse: false));
 
     /// <summary>
     /// Gets the address of a peer URL with this path; null if the URL cannot be connected to. A socket file is named by host and port, as
@@ -124,13 +126,21 @@ internal sealed class PeerConnections : HttpMessageHandler
             timeout.CancelAfter(_options.DialTimeout);
             Socket socket = socketFile
                 ? await HostDialer.ConnectToFileAsync($"{target.Host}:{target.Port}", timeout.Token)
-                : await _dialer.ConnectAsync(target.Host, target.Port, timeout.Token);
+                : await DialAsync(target, timeout.Token);
             if (context.InitialRequestMessage.Options.TryGetValue(OnOpened, out Action<Socket>? opened))
                 opened(socket);
             connection = _isForStreams ? new StreamSocket(socket) : new NetworkStream(socket, ownsSocket: true);
         }
 
         return secure ? await _tls.OpenAsync(connection, target.Host, SslApplicationProtocol.Http11, cancellation) : connection;
+    }
+
+    private async Task<Socket> DialAsync(DnsEndPoint target, CancellationToken cancellation)
+    {
+        Socket socket = await _dialer.ConnectAsync(await _addresses.ResolveAsync(_dialer, target.Host, cancellation), target.Port, cancellation);
+        if (_isForStreams)
+            _addresses.OnStreamOpened(target.Host, socket);
+        return socket;
     }
 
     private Socket CreateSocket(AddressFamily family)

@@ -43,13 +43,15 @@ public sealed class PeerTransport : IPeerTransport
         Options = options;
         Bodies = new BodyMemory(options.PostedBytesMax);
         _metrics = new PeerMetrics(options.Metrics);
-        _streams = PeerConnections.ForStreams(options);
-        _requests = PeerConnections.ForRequests(options);
+        _streams = PeerConnections.ForStreams(options, Addresses);
+        _requests = PeerConnections.ForRequests(options, Addresses);
         Client = new PeerClient(_requests);
     }
 
     /// <inheritdoc/>
     public IPeerClient Client { get; }
+
+    internal PeerAddresses Addresses { get; } = new();
 
     internal PeerTransportOptions Options { get; }
 

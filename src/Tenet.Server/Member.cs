@@ -161,7 +161,7 @@ public sealed class Member : IAsyncDisposable
 
     internal static async Task<Member> StartAsync(MemberOptions options, MemberEnvironment environment, MemberFeatures features)
     {
-        environment = environment with { Parallel = environment.Parallel ?? PoolRunner.Instance, Pool = environment.Scheduler.Post };
+        environment = environment with { Parallel = environment.Parallel ?? PoolRunner.Instance, Pool = environment.Scheduler.Post, OptionalFiles = new(hasThread: true) };
         Member member = await OpenAsync(options, environment, features, withThreads: true);
         member._threads!.Start();
         member.Findings.Start();

@@ -33,9 +33,11 @@ public sealed class GreetingTests
     public void Only_a_person_sees_it()
     {
         MemoryStream[] outputs = [new(), new(), new()];
-        using ProcessLog log = new(LogLevel.Error, [(outputs[0], LogFormat.Json), (outputs[1], LogFormat.Console), (outputs[2], LogFormat.Terminal)], TimeProvider.System);
+        LogOutput Output(int at, LogFormat format) => new("memory", Task.FromResult<Stream>(outputs[at]), format, TimeProvider.System);
+        using ProcessLog log = new(LogLevel.Error, [Output(0, LogFormat.Json), Output(1, LogFormat.Console), Output(2, LogFormat.Terminal)], TimeProvider.System);
 
         log.ShowAtTerminal("hello");
+        log.Flush();
 
         Assert.Equal(["", "", "hello"], outputs.Select(static output => Encoding.UTF8.GetString(output.ToArray())));
     }

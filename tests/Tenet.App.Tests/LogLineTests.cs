@@ -54,9 +54,10 @@ public sealed class LogLineTests
     public void Lines_below_the_level_are_dropped()
     {
         using MemoryStream output = new();
-        using ProcessLog log = new(LogLevel.Warn, [(output, LogFormat.Json)], TimeProvider.System);
+        using ProcessLog log = new(LogLevel.Warn, [new("memory", Task.FromResult<Stream>(output), LogFormat.Json, TimeProvider.System)], TimeProvider.System);
         log.Info("no");
         log.Warn("yes");
+        log.Flush();
         string text = Encoding.UTF8.GetString(output.ToArray());
         Assert.Contains("\"msg\":\"yes\"", text);
         Assert.DoesNotContain("\"msg\":\"no\"", text);

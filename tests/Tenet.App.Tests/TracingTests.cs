@@ -4,6 +4,7 @@ using System.Net;
 using System.Text;
 using OpenTelemetry.Trace;
 using Tenet.App.CommandLine;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Hosting;
@@ -35,7 +36,7 @@ public sealed class TracingTests : IDisposable
         string address = collector.Urls[0]["http://".Length..];
         FlagValues flags = FlagParserTests.Parsed(
             "--enable-distributed-tracing", "--distributed-tracing-address", address, "--distributed-tracing-service-name=etcd-of-test", "--distributed-tracing-instance-id=one");
-        using (TracerProvider? provider = Tracing.Start(Configuration.Tracing(flags), NoLog.Instance))
+        using (TracerProvider? provider = Tracing.Start(Configuration.Tracing(flags), new(Sink.Traces), NoLog.Instance))
         {
             await using TenetMember member = await TenetMember.StartAsync(new TenetOptions
             {
@@ -74,7 +75,7 @@ public sealed class TracingTests : IDisposable
     public async Task A_collector_that_cannot_be_reached_is_logged()
     {
         RecordingLog log = new();
-        using TracerProvider? provider = Tracing.Start(new TracingSettings(new Uri($"http://127.0.0.1:{Ports.Next()}"), "etcd", "", 1_000_000), log);
+        using TracerProvider? provider = Tracing.Start(new TracingSettings(new Uri($"http://127.0.0.1:{Ports.Next()}"), "etcd", "", 1_000_000), new(Sink.Traces), log);
         using System.Diagnostics.ActivitySource source = new("Tenet.Test");
         source.StartActivity("call")!.Dispose();
         provider!.ForceFlush();

@@ -1,4 +1,4 @@
-using Microsoft.Win32.SafeHandles;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Processes;
 
 namespace Tenet.App.Logging;
@@ -10,10 +10,10 @@ internal static class StandardStreams
     private const int Error = 2;
 
     /// <summary>Standard output.</summary>
-    public static Stream OpenOutput() => Open(Output, Console.IsOutputRedirected, Console.OpenStandardOutput);
+    public static Stream OpenOutput() => StandardStream.OpenOutput() ?? Stream.Null;
 
     /// <summary>Standard error.</summary>
-    public static Stream OpenError() => Open(Error, Console.IsErrorRedirected, Console.OpenStandardError);
+    public static Stream OpenError() => StandardStream.OpenError() ?? Stream.Null;
 
     /// <summary>
     /// Drops output to streams that were closed when the program started. The runtime may use their numbers for its own files, and crashes
@@ -25,15 +25,5 @@ internal static class StandardStreams
             Console.SetOut(TextWriter.Null);
         if (!PosixProcess.IsInherited(Error))
             Console.SetError(TextWriter.Null);
-    }
-
-    /// <remarks>
-    /// The runtime's own streams write control characters to a terminal first, which a program that reads the log would see.
-    /// </remarks>
-    private static Stream Open(int descriptor, bool isRedirected, Func<Stream> ofRuntime)
-    {
-        if (!PosixProcess.IsInherited(descriptor))
-            return Stream.Null;
-        return isRedirected || OperatingSystem.IsWindows() ? ofRuntime() : new FileStream(new SafeFileHandle(descriptor, ownsHandle: false), FileAccess.Write, bufferSize: 0);
     }
 }

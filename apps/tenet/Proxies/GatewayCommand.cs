@@ -59,7 +59,6 @@ internal sealed class GatewayCommand
             if (servers.Count == 0)
                 throw Refusal(invocation, "no endpoints found");
             await using TcpGateway gateway = TcpGateway.Start(listen, servers, _retryDelay.Value, log);
-            ReadyNotification.Send(log);
             return await ProxyProcess.UntilStoppedAsync(invocation, log);
         }
         catch (SocketException failure)

@@ -138,7 +138,7 @@ internal sealed class GrpcProxyCommand
         }
     }
 
-    private async Task<int> ServeAsync(Invocation invocation, ILog log)
+    private async Task<int> ServeAsync(Invocation invocation, ProcessLog log)
     {
         TlsSettings? listenTls = ListenTls(log);
         if (listenTls is not null)
@@ -189,7 +189,6 @@ internal sealed class GrpcProxyCommand
         if (proxy.Urls.Count > 1)
             log.Info("gRPC proxy listening for metrics", new LogField("address", proxy.Urls[1]));
         log.Info("started gRPC proxy", address);
-        ReadyNotification.Send(log);
         int exitCode = await ProxyProcess.UntilStoppedAsync(invocation, log);
         await proxy.StopAsync();
         log.Info("stop listening gRPC proxy client requests", address);

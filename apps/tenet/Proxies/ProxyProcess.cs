@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
+using Tenet.App.Logging;
 using Tenet.CommandLine;
-using Tenet.Foundation.Logging;
 
 namespace Tenet.App.Proxies;
 
@@ -14,10 +14,12 @@ internal static class ProxyProcess
         return new SilentExitException(ExitCode.Error);
     }
 
-    /// <summary>Waits for a signal or a cancellation and returns the exit code.</summary>
-    public static async Task<int> UntilStoppedAsync(Invocation invocation, ILog log)
+    /// <summary>Tells systemd that the proxy serves, waits for a signal or a cancellation, and returns the exit code.</summary>
+    public static async Task<int> UntilStoppedAsync(Invocation invocation, ProcessLog log)
     {
         using StopSignals signals = new();
+        using SystemdNotifier systemd = new(log);
+        systemd.Announce(new PoolCheck().Passes);
         try
         {
             PosixSignal signal = await signals.Received.WaitAsync(invocation.Cancellation);
@@ -27,6 +29,20 @@ internal static class ProxyProcess
         catch (OperationCanceledException)
         {
             return ExitCode.Success;
+        }
+    }
+
+    /// <summary>A proxy does all its work on the thread pool. So it is alive if the pool has run the item of the last check.</summary>
+    private sealed class PoolCheck
+    {
+        private Task _last = Task.CompletedTask;
+
+        public bool Passes()
+        {
+            if (!_last.IsCompleted)
+                return false;
+            _last = Task.Run(static () => { });
+            return true;
         }
     }
 }

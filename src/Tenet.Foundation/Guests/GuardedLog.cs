@@ -2,24 +2,27 @@ using Tenet.Foundation.Logging;
 
 namespace Tenet.Foundation.Guests;
 
-/// <summary>The host's log, behind <see cref="HostCalls"/>. Lines that it does not take are counted, and reported with the next line that it takes.</summary>
-internal sealed class GuardedLog : ILog
+/// <summary>The host's log, behind a queue. Lines that it does not take are counted, and reported with the next line that it takes.</summary>
+internal sealed class GuardedLog : IQueuedLog
 {
     private const int ExceptionBytes = 2048;
 
     /// <summary>The host can change its level at any time.</summary>
     private const long LevelValidMilliseconds = 1000;
 
-    private readonly HostCalls _calls = new("tenet logger") { IsHeld = true };
+    private readonly LogCalls _calls;
     private Lazy<ILog> _target = new(NoLog.Instance);
     private volatile LogLevel _least = LogLevel.Info;
     private long _levelDueAt = long.MaxValue;
-    private long _reportedLost;
+
+    public GuardedLog() => _calls = new LogCalls(this) { IsHeld = true };
+
+    public IEnumerable<SinkHealth> Outputs => [_calls.Health];
 
     /// <summary>Guards a log, unless it needs no guard.</summary>
     public static ILog Around(ILog log)
     {
-        if (ProcessOwner.IsTenet || log is NoLog or GuardedLog)
+        if (log is NoLog or IQueuedLog)
             return log;
         GuardedLog guarded = new();
         guarded.Open(() => log);
@@ -34,7 +37,6 @@ internal sealed class GuardedLog : ILog
         _calls.IsHeld = false;
     }
 
-    /// <inheritdoc cref="HostCalls.FlushAsync"/>
     public Task FlushAsync() => _calls.FlushAsync();
 
     public bool IsEnabled(LogLevel level)
@@ -50,27 +52,20 @@ internal sealed class GuardedLog : ILog
         // Debug lines can come with each call, and would push the others out of the queue.
         if (level == LogLevel.Debug && !IsEnabled(level))
             return;
+        bool isEnd = level >= LogLevel.Panic;
+        if (isEnd)
+            _calls.MakeRoom();
         LogField[] kept = fields.ToArray();
-        _calls.Post(() => Pass(level, logger, message, kept), BytesOf(message) + kept.Sum(static field => BytesOf(field.Value)));
+        _calls.Post(() => _target.Value.Write(level, logger, message, kept), isEnd ? 0 : BytesOf(message) + kept.Sum(static field => BytesOf(field.Value)));
     }
 
     private static long BytesOf(object? value) => value switch
     {
-        string text => HostCalls.CallBytes + 2L * text.Length,
+        string text => HostCalls.ItemBytes + 2L * text.Length,
         IEnumerable<string> texts => texts.Sum(BytesOf),
         Exception => ExceptionBytes,
-        _ => HostCalls.CallBytes,
+        _ => HostCalls.ItemBytes,
     };
-
-    private void Pass(LogLevel level, string? logger, string message, LogField[] fields)
-    {
-        _target.Value.Write(level, logger, message, fields);
-        long lost = _calls.Lost;
-        if (lost == _reportedLost)
-            return;
-        _target.Value.Warn("log lines were lost, because the host's logger threw or was too slow", new LogField("lines", lost - _reportedLost));
-        _reportedLost = lost;
-    }
 
     private void ReadLevel()
     {
@@ -84,5 +79,10 @@ internal sealed class GuardedLog : ILog
         }
 
         Volatile.Write(ref _levelDueAt, Environment.TickCount64 + LevelValidMilliseconds);
+    }
+
+    private sealed class LogCalls(GuardedLog log) : HostCalls(Sink.Log)
+    {
+        protected override void WriteGap(long dropped) => log._target.Value.Warn("log lines were lost, because the host's logger threw or was too slow", new LogField("lines", dropped));
     }
 }

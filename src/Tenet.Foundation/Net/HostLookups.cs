@@ -1,4 +1,5 @@
 using System.Net;
+using Tenet.Foundation.Guests;
 
 namespace Tenet.Foundation.Net;
 
@@ -44,6 +45,7 @@ internal sealed class HostLookups(Func<string, IPAddress[]> resolve, TimeProvide
 
     private IPAddress[] Resolve(string host, Lookup lookup)
     {
+        Thread.CurrentThread.Name = Sink.Names.Thread;
         try
         {
             IPAddress[] addresses = resolve(host);

@@ -12,6 +12,7 @@ public static partial class PosixProcess
     private const int GetDescriptorFlags = 1;
     private const int CloseOnExecution = 1;
     private const int InterruptedError = 4;
+    private const short PollWritable = 4;
     private const short PollError = 8;
     private const short PollHangUp = 16;
 
@@ -79,6 +80,25 @@ public static partial class PosixProcess
         return (request.Happened & (PollError | PollHangUp)) != 0;
     }
 
+    /// <summary>Writes all bytes. It waits for room also if another process has made the descriptor non-blocking.</summary>
+    /// <exception cref="IOException">The reader has gone, or the disk is full.</exception>
+    internal static void Write(int descriptor, ReadOnlySpan<byte> bytes)
+    {
+        int wouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
+        PollRequest room = new() { Descriptor = descriptor, Wanted = PollWritable };
+        while (!bytes.IsEmpty)
+        {
+            nint written = write(descriptor, bytes, (nuint)bytes.Length);
+            int error = written < 0 ? Marshal.GetLastPInvokeError() : 0;
+            if (error == 0)
+                bytes = bytes[(int)written..];
+            else if (error == wouldBlock)
+                _ = poll(ref room, 1, Timeout.Infinite);
+            else if (error != InterruptedError)
+                throw new IOException(Marshal.GetPInvokeErrorMessage(error), error);
+        }
+    }
+
     /// <summary>True if a thread of this process is in an uninterruptible wait, which is how Linux waits for a disk. False on other systems.</summary>
     internal static bool AnyThreadWaitsForDisk() => OperatingSystem.IsLinux() && Directory.Exists(Threads) && Directory.EnumerateDirectories(Threads).Any(WaitsForDisk);
 
@@ -107,6 +127,9 @@ public static partial class PosixProcess
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int poll(ref PollRequest requests, nuint count, int milliseconds);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial nint write(int descriptor, ReadOnlySpan<byte> bytes, nuint count);
 
     [LibraryImport("libc")]
     private static partial int getpgid(int process);

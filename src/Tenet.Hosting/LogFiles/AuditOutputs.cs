@@ -1,5 +1,4 @@
-using Microsoft.Win32.SafeHandles;
-using Tenet.Foundation.Processes;
+using Tenet.Foundation.Guests;
 using Tenet.Server.Features.Audit;
 
 namespace Tenet.Hosting.LogFiles;
@@ -7,10 +6,6 @@ namespace Tenet.Hosting.LogFiles;
 /// <summary>The places that the audit log is written to.</summary>
 internal static class AuditOutputs
 {
-    /// <summary>A write of this size to a pipe is not mixed with those of others (PIPE_BUF), such as the ordinary log's.</summary>
-    private const int AtomicBytes = 4096;
-
-    private const int StandardOutput = 1;
     private const int NoSpace = 28;
     private const int QuotaExceeded = 122;
     private const int DiskFullOnWindows = unchecked((int)0x80070070);
@@ -22,7 +17,7 @@ internal static class AuditOutputs
     /// <exception cref="IOException">It is closed.</exception>
     public static OpenAuditOutput OpenStandard(string setting)
     {
-        Stream output = OpenCheckedOutput() ?? throw new IOException($"{setting}: standard output is closed; name a file");
+        Stream output = StandardStream.OpenOutput() ?? throw new IOException($"{setting}: standard output is closed; name a file");
         return new(lines => WriteToPipe(output, lines), output.Dispose);
     }
 
@@ -58,19 +53,6 @@ internal static class AuditOutputs
             using RotatingFile file = new(path, rotation, TimeProvider.System);
             file.Write(lines);
         }
-    }
-
-    /// <summary>Standard output that throws when its reader has gone; null if it is closed. The runtime's own stream drops such output silently.</summary>
-    private static Stream? OpenCheckedOutput()
-    {
-        if (!PosixProcess.IsInherited(StandardOutput))
-            return null;
-        if (OperatingSystem.IsWindows())
-            return Console.OpenStandardOutput();
-        FileStream direct = new(new SafeFileHandle(StandardOutput, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-
-        // In a file this stream would keep its own position, and overwrite the lines of others.
-        return direct.CanSeek ? Console.OpenStandardOutput() : direct;
     }
 
     /// <returns>The pipe; null for a file.</returns>
@@ -117,7 +99,7 @@ internal static class AuditOutputs
     {
         while (!lines.IsEmpty)
         {
-            int fitting = lines[..Math.Min(lines.Length, AtomicBytes)].LastIndexOf((byte)'\n');
+            int fitting = lines[..Math.Min(lines.Length, StandardStream.AtomicBytes)].LastIndexOf((byte)'\n');
             int length = 1 + (fitting >= 0 ? fitting : lines.IndexOf((byte)'\n'));
             pipe.Write(lines[..length]);
             lines = lines[length..];

@@ -337,6 +337,7 @@ internal sealed class MemberEngine
     {
         foreach (Action close in Tasks.AtClose)
             close();
+        Environment.OptionalFiles.Close();
         Healing.Close();
         try
         {

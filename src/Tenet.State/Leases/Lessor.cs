@@ -318,6 +318,13 @@ public sealed class Lessor : ILeaseAttachments
         return true;
     }
 
+    /// <summary>True if <see cref="TakeExpired"/> would find a lease, or has more renewed ones to pass first than one step takes.</summary>
+    internal bool HasExpired(TimeSpan now)
+    {
+        lock (_lock)
+            return _due.TakeWhile(due => due.At <= now).Index().Any(due => due.Index == StepsMax || _leases[due.Item.Id].Expiry <= now);
+    }
+
     /// <summary>Gets a lease if it has expired; null if it is gone, has been granted again, or this member does not measure time.</summary>
     internal ExpiredLease? IfExpired(long id, TimeSpan now)
     {

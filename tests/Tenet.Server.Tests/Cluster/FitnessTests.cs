@@ -168,6 +168,52 @@ public sealed class FitnessTests
     }
 
     [Fact]
+    public void A_leader_that_revokes_no_expired_lease_is_not_ready_and_hands_over_to_the_follower_that_would()
+    {
+        _leader.Stalled = _first.Stalled = _second.Stalled = ["leases"];
+        Grant(ttl: 2);
+        Run(10);
+        Assert.Equal((Stall.Expiry.Reason, _term), (Unready(_leader), _cluster.Leader.State.Term));
+        _second.Stalled = [];
+        Run(20);
+        Assert.Equal((_second, _term + 1), (_cluster.Leader, _second.State.Term));
+        Assert.Equal(0, _leader.Running.Engine.Data.Lessor.Count);
+    }
+
+    [Fact]
+    public void A_lease_that_is_renewed_in_time_is_not_overdue()
+    {
+        _leader.Stalled = ["leases"];
+        long id = Grant(ttl: 3);
+        for (int second = 0; second < 12; second++)
+        {
+            Run(1);
+            _leader.Running.Engine.Data.Lessor.Renew(id, _leader.Running.Engine.State.LeaseTime.Read(_leader.Running.Engine.Local.Clock));
+        }
+
+        Assert.Equal((null, _term), (Unready(_leader), _cluster.Leader.State.Term));
+    }
+
+    [Fact]
+    public void A_mass_expiry_that_the_majority_takes_slowly_is_no_stall()
+    {
+        for (int i = 0; i < 1_000; i++)
+            _ = _leader.Running.Lease.LeaseGrant(new() { TTL = 2 }, _cluster.Call).AsTask();
+        Run(1);
+        for (int second = 0; second < 9; second++)
+        {
+            _first.Stalled = _second.Stalled = ["log"];
+            Run(0.9);
+            Assert.Null(_leader.State.Fitness.Stall);
+            _first.Stalled = _second.Stalled = [];
+            Run(0.001);
+        }
+
+        Run(2);
+        Assert.Equal((0, _term), (_leader.Running.Engine.Data.Lessor.Count, _cluster.Leader.State.Term));
+    }
+
+    [Fact]
     public void A_pause_of_the_whole_process_is_no_stall()
     {
         _first.Stalled = ["log"];
@@ -256,6 +302,8 @@ public sealed class FitnessTests
         TestCall call = new() { Headers = { ["hasleader"] = needsLeader ? "true" : "" } };
         return member.Running.Gate.Stream(route, null, call, static context => new TaskCompletionSource().Task.WaitAsync(context.Cancellation));
     }
+
+    private long Grant(long ttl) => _cluster.Run(_leader.Running.Lease.LeaseGrant(new() { TTL = ttl }, _cluster.Call)).ID;
 
     private string? Unready(ClusterMemberUnderTest member) => _cluster.Run(member.Running.ProbeReadAsync(serializable: false, default));
 

@@ -8,7 +8,7 @@ namespace Tenet.Server.Apply;
 /// Keeps a guest's default share from stopping a member whose data was written without it, as by an earlier release. Such a member gets the whole
 /// heap. One that has grown within the share leaves an empty file that says so, because a restart must not raise its share.
 /// </summary>
-internal sealed class DefaultShare(LocalMember member, IFileSystem files)
+internal sealed class DefaultShare(LocalMember member, IFileSystem files, OptionalFiles writer)
 {
     private readonly string _path = Path.Combine(member.Options.MemberDirectory, DataFiles.Share);
     private bool _isMarked;
@@ -32,6 +32,11 @@ internal sealed class DefaultShare(LocalMember member, IFileSystem files)
         if (_isMarked || !plan.IsDefaultShare || stateBytes <= plan.StateBytesMax / 4)
             return;
         _isMarked = true;
+        _ = writer.WriteAsync(Mark);
+    }
+
+    private void Mark()
+    {
         try
         {
             WholeFile.Write(files, _path, []);

@@ -82,7 +82,7 @@ internal sealed class MemberData
         long stateBytes = Store.MemoryBytes + Lessor.MemoryBytes + Auth.MemoryBytes;
         if (stateBytes > MemoryPlan.StartBytesMax)
             throw new InsufficientMemoryException("keys, leases and users do not fit into the heap");
-        DefaultShare share = new(member, environment.Files);
+        DefaultShare share = new(member, environment.Files, environment.OptionalFiles);
         Memory = new StateMemory(member.Log, budget, share.Fit(plan, stateBytes), share, Store, Lessor, Auth, Alarms);
         Memory.Update();
         Compactions = new CompactionAuthors(member.Clock);

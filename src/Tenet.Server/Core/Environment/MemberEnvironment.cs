@@ -1,6 +1,7 @@
 using System.Net;
 using Tenet.Archive;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Randomness;
@@ -110,6 +111,12 @@ public record MemberEnvironment
 
     /// <summary>Queues a probe where calls wait for a thread; null if the caller runs the turns, and calls need no pool.</summary>
     internal Action<IThreadPoolWorkItem>? Pool { get; init; }
+
+    /// <summary>The optional sinks outside the member, for its findings.</summary>
+    internal IReadOnlyList<SinkHealth> Sinks { get; init; } = [];
+
+    /// <summary>It has a thread only if the member has threads.</summary>
+    internal OptionalFiles OptionalFiles { get; init; } = new(hasThread: false);
 
     /// <summary>Ends a start that waits for the other members to replace this one.</summary>
     internal CancellationToken StartCancellation { get; init; }

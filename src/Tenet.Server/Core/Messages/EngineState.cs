@@ -39,6 +39,8 @@ internal sealed class EngineState : IEngineView
     /// <summary>The time that the lessor gets in every call.</summary>
     public LeaseTime LeaseTime { get; } = new();
 
+    public LeaseExpiry LeaseExpiry { get; } = new();
+
     /// <summary>The leader, 0 if unknown. Written by the consensus loop, as are all but the applied index.</summary>
     public MemberId Lead
     {

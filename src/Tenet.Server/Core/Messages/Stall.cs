@@ -9,6 +9,7 @@ internal enum Work
     Apply,
     Pool,
     Database,
+    Expiry,
 }
 
 /// <summary>Work that stands still, in the words of the probes, the log and the findings.</summary>
@@ -34,6 +35,9 @@ internal sealed record Stall(Work Work, string Reason, string Advice)
 
     public static Stall Database { get; } = new(
         Work.Database, "the disk of the database does not answer, so calls will wait once the batch in memory is full", $"{DatabaseDisk}. A restart does not help");
+
+    public static Stall Expiry { get; } = new(
+        Work.Expiry, "expired leases are not being revoked, so their keys and locks stay", $"{DatabaseDisk}, and the member's CPU. If /livez fails too, restart the member");
 
     /// <summary>False if the member still serves.</summary>
     public bool BlocksCalls => Work != Work.Database;

@@ -63,6 +63,9 @@ internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor l
     /// <summary>Demotes the lessor, because this member no longer leads. Called on the consensus loop.</summary>
     public void OnLeadershipLost() => lessor.Demote();
 
+    /// <summary>True if a lease that has expired waits for a turn. Any thread.</summary>
+    public bool IsOverdue() => !member.Options.ReadOnly && lessor.HasExpired(state.LeaseTime.Read(member.Clock));
+
     public bool RunTurn()
     {
         long now = member.Clock.GetTimestamp();
@@ -71,6 +74,7 @@ internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor l
             _nextAt = now + _interval;
         else if (!HasWork)
             return false;
+        state.LeaseExpiry.OnTurn();
 
         // The term is read before the leases, so the lessor is primary for this term or a later one, never for an earlier one.
         ulong term = state.Term;

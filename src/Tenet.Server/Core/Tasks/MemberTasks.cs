@@ -1,3 +1,4 @@
+using Tenet.Foundation.Guests;
 using Tenet.Server.Apply;
 using Tenet.Server.Findings;
 using Tenet.Server.Messages;
@@ -42,6 +43,7 @@ internal sealed class MemberTasks
         defragmenting.Add(Defragmentation);
 
         Leases = new LeaseClock(member, state, data.Lessor, requests.Proposals);
+        state.LeaseExpiry.IsOverdue = Leases.IsOverdue;
         CompactionPace pace = new(member.Options, data, space, requests.Commits);
         Compaction = new CompactionLoop(member, healing, environment.Completions, data.Store, data.Backend, pace, Timers.Signal, inboxes.ApplySignal.Set);
         Versions = new VersionLoop(
@@ -103,10 +105,18 @@ internal sealed class MemberTasks
 
     public IEnumerable<LoopShell> Shells => _threads.Select(static thread => thread.Shell).Where(static shell => shell.Turns.Count > 0);
 
-    /// <summary>Makes a further thread. One that waits for something outside the member needs a <see cref="LoopShell.StopTimeout"/>.</summary>
-    public TaskThread NewThread(string name, WakeSignal signal, TimeSpan? stopTimeout = null)
+    /// <summary>Makes a thread that may wait for a sink without end. A stop leaves it behind after the timeout.</summary>
+    /// <param name="sink">The sink.</param>
+    /// <param name="signal">Wakes the thread.</param>
+    /// <param name="stopTimeout">How long a stop waits for its turn.</param>
+    /// <param name="job">Tells several threads of one sink apart.</param>
+    public TaskThread NewThread(Sink sink, WakeSignal signal, TimeSpan stopTimeout, string job = "") =>
+        NewThread(new LoopShell($"{sink.Thread} {job}".TrimEnd(), signal, []) { StopTimeout = stopTimeout });
+
+    private TaskThread NewThread(string name, WakeSignal signal) => NewThread(new LoopShell(name, signal, []));
+
+    private TaskThread NewThread(LoopShell shell)
     {
-        LoopShell shell = new(name, signal, []) { StopTimeout = stopTimeout ?? Timeout.InfiniteTimeSpan };
         _threads.Add(new TaskThread(_member, shell, Failures, _hasDatabase));
         return _threads[^1];
     }

@@ -58,13 +58,13 @@ internal sealed class MemberArchive
 
     private void AddTasks(MemberCore core)
     {
-        TaskThread writing = core.Tasks.NewThread("tenet archive", Status.WriterSignal, TurnEndMax);
+        TaskThread writing = core.Tasks.NewThread(Sink.Archive, Status.WriterSignal, TurnEndMax);
 
         // A backup without the machine's record would be restored without the CA.
         if (core.Environment.Machine is { } machine)
             writing.Repeat(new FirstWrite(_archive, () => core.State.IsLeader && core.Records.Applied?.Revision >= machine.Record?.Revision).Chore);
         writing.Add(_writer);
-        core.Tasks.NewThread("tenet archive upkeep", Status.UpkeepSignal, TurnEndMax).Add(_upkeep);
+        core.Tasks.NewThread(Sink.Archive, Status.UpkeepSignal, TurnEndMax, "upkeep").Add(_upkeep);
         core.Tasks.Timers.Repeat(new ArchiveWatchdog(_archive, _writer).Chore);
         core.Tasks.AtStop.Push(WriteLast);
         core.Tasks.AtClose.Push(Close);

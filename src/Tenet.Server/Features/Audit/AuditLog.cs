@@ -56,7 +56,7 @@ internal sealed class AuditLog : IDisposable
         Options = options.Opened();
         _log = log;
         Mark("start");
-        _thread = _scheduler.HasThreads ? Guard.Start("tenet audit", Run, Fail) : null;
+        _thread = _scheduler.HasThreads ? Guard.Start(Sink.Audit.Thread, Run, Fail) : null;
     }
 
     public AuditOptions Options { get; }
@@ -183,7 +183,7 @@ internal sealed class AuditLog : IDisposable
 
         // A simulation has no thread that could wait for lines. There, the first line of a batch starts the writer.
         if (!_scheduler.HasThreads && _queuedLines == 1)
-            _scheduler.Start("tenet audit", Run);
+            _scheduler.Start(Sink.Audit.Thread, Run);
         if (_isIdle || IsUrgent)
             Monitor.Pulse(_lock);
         return true;

@@ -1,5 +1,4 @@
 using Tenet.Foundation.Files;
-using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Messages;
@@ -15,7 +14,6 @@ namespace Tenet.Server.Features.Journal;
 internal sealed class EntryRecorder(LocalMember member, IFileSystem files, Currency currency, Lock guard)
 {
     private readonly JournalFile _file = new(files, member.Options.MemberDirectory, member.ClusterId);
-    private readonly Lock _saving = new();
     private Journal _journal = new();
     private JournalAnchor _anchor;
     private bool _isReplaced;
@@ -64,20 +62,6 @@ internal sealed class EntryRecorder(LocalMember member, IFileSystem files, Curre
     {
         lock (guard)
             Add(new EntryRecord(snapshot.Index, revision, _before.Time, IsLate: true), snapshot.Term, requestId: 0);
-        SaveForSnapshot();
-    }
-
-    /// <summary>Makes the journal durable, if the disk allows it. A start trusts it only if it reaches the Raft snapshot.</summary>
-    public void SaveForSnapshot()
-    {
-        try
-        {
-            Save(syncs: true);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            member.Log.Warn("failed to save the journal of entries", new LogField("error", failure.Message));
-        }
     }
 
     /// <summary>Takes a reading of the clock. The caller holds the lock.</summary>
@@ -104,21 +88,18 @@ internal sealed class EntryRecorder(LocalMember member, IFileSystem files, Curre
             AddQuiet(Now);
     }
 
-    /// <summary>Writes what is new to the file.</summary>
+    /// <summary>Writes what is new to the file. One caller at a time.</summary>
     /// <exception cref="IOException">The file cannot be written. The next call writes all of it again.</exception>
     public void Save(bool syncs)
     {
         // Such a member never starts from its files again.
         if (member.Options.HasFilesInMemory)
             return;
-        lock (_saving)
-        {
-            (List<JournalPiece> pieces, JournalAnchor anchor, bool isWhole) = TakeUnsaved();
-            if (isWhole)
-                _file.Rewrite(pieces, anchor);
-            else
-                _file.Append(pieces, anchor, syncs);
-        }
+        (List<JournalPiece> pieces, JournalAnchor anchor, bool isWhole) = TakeUnsaved();
+        if (isWhole)
+            _file.Rewrite(pieces, anchor);
+        else
+            _file.Append(pieces, anchor, syncs);
     }
 
     private void Add(in EntryRecord record, ulong term, ulong requestId)

@@ -29,15 +29,15 @@ internal static class JournalFeature
     {
         RevisionTimes times = new(core.Local, core.State, core.Environment.Files, core.Data.Store.CurrentRevision);
         times.Entries.Recover(new JournalRecovery(core.Local, recovered.Snapshot, recovered.Entries, core.Data.Store, core.Data.Backend.LastApplied));
-        core.Hooks.Entries = new Recorder(times);
-        TimesSaver saver = new(core.Local.Log, times);
+        TimesSaver saver = new(core.Local.Log, times, core.Environment.OptionalFiles);
+        core.Hooks.Entries = new Recorder(times, saver);
         core.Tasks.Disk.Repeat(new Chore("clock check", static () => Currency.CheckInterval, times.Check) { FirstPause = Currency.CheckInterval });
         core.Tasks.Disk.Repeat(saver.Chore);
         core.Tasks.AtStop.Push(_ => saver.Stop());
         return times;
     }
 
-    private sealed class Recorder(RevisionTimes times) : IEntryRecorder
+    private sealed class Recorder(RevisionTimes times, TimesSaver saver) : IEntryRecorder
     {
         public void Begin(ulong index, long revision) => times.Entries.Begin(index, revision);
 
@@ -47,13 +47,17 @@ internal static class JournalFeature
                 times.Entries.Applied(entry, request, requestId, revision, now);
         }
 
-        public void Replaced(Snapshot snapshot, long revision) => times.Entries.Installed(snapshot, revision);
+        public void Replaced(Snapshot snapshot, long revision)
+        {
+            times.Entries.Installed(snapshot, revision);
+            saver.SaveForSnapshot();
+        }
 
         public void Installed(long revision) => times.Installed(revision);
 
         public void Reached(long revision, ulong term) => times.Applied(revision, term);
 
-        public void BeforeSnapshot() => times.Entries.SaveForSnapshot();
+        public void BeforeSnapshot() => saver.SaveForSnapshot();
 
         public long SecondOf(long revision) => times.SecondsOf([revision])[0];
     }

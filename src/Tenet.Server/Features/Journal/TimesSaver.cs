@@ -4,7 +4,7 @@ using Tenet.Server.Tasks;
 namespace Tenet.Server.Features.Journal;
 
 /// <summary>Saves the times of revisions once a second. The member goes on if they cannot be saved.</summary>
-internal sealed class TimesSaver(ILog log, RevisionTimes times)
+internal sealed class TimesSaver(ILog log, RevisionTimes times, OptionalFiles files)
 {
     private const string Failed = "failed to save the times of revisions";
 
@@ -16,21 +16,33 @@ internal sealed class TimesSaver(ILog log, RevisionTimes times)
 
     private long _runs;
 
-    public Chore Chore =>
-        new("times", static () => Currency.CheckInterval, () => Save(isLast: false)) { FirstPause = Currency.CheckInterval, FirstRetry = RetryPause, FailureLine = Failed };
+    public Chore Chore => new("times", static () => Currency.CheckInterval, () => files.WriteAsync(() => Save(isLast: false)))
+    {
+        FirstPause = Currency.CheckInterval,
+        FirstRetry = RetryPause,
+        FailureLine = Failed,
+    };
+
+    /// <summary>Makes the journal durable, if the disk allows it in time. A start trusts it only if it reaches the Raft snapshot.</summary>
+    public void SaveForSnapshot() => files.WriteFirst(() => Try(() => times.Entries.Save(syncs: true), "failed to save the journal of entries"));
 
     /// <summary>Called after the member's last turn.</summary>
     public void Stop()
     {
         times.Check();
         times.Entries.Stop();
+        files.WriteFirst(() => Try(() => Save(isLast: true), Failed));
+    }
+
+    private void Try(Action save, string failureLine)
+    {
         try
         {
-            Save(isLast: true);
+            save();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Warn(Failed, new LogField("error", failure.Message));
+            log.Warn(failureLine, new LogField("error", failure.Message));
         }
     }
 

@@ -24,8 +24,11 @@ internal sealed class Standby(LocalMember member, MemberEnvironment environment,
 
     public Chore Asking => new("standby", () => Votes ? SearchInterval : Interval, () => Votes ? SearchAsync() : ConfirmAsync());
 
-    /// <summary>A task of its own, so that the fsync is on the thread for the disk, and a full disk does not stop the measuring.</summary>
-    public Chore Saving => new("standby note", static () => Interval, Save) { FailureLine = "failed to note up to which time this standby has the data" };
+    /// <summary>A task of its own, so that a disk that hangs or is full does not stop the measuring.</summary>
+    public Chore Saving => new("standby note", static () => Interval, () => environment.OptionalFiles.WriteAsync(Save))
+    {
+        FailureLine = "failed to note up to which time this standby has the data",
+    };
 
     /// <summary>A line for each running member of the cluster from which this one has taken over.</summary>
     public string[] FormerMembers => _formerMembers;

@@ -17,7 +17,8 @@ namespace Tenet.Server.Consensus;
 /// <list type="number">
 /// <item><b>Measure.</b> A write passes four queues: append to the log, commit by a majority, apply, and commit to the database file. For each, a
 /// <see cref="WorkQueue"/> compares what was asked with what was done. Its <i>standstill</i> is the time in which work has waited and none was done.
-/// Its <i>lag</i> is the time that a sample of the work has spent in the queue. A probe measures the thread pool, and the transport says who has dialled whom.</item>
+/// Its <i>lag</i> is the time that a sample of the work has spent in the queue. A fifth counts the turns that end leases.
+/// A probe measures the thread pool, and the transport says who has dialled whom.</item>
 /// <item><b>Judge itself.</b> A member is stalled after a standstill of three periods. Lag would not do, because load makes queues long but keeps them
 /// moving. Readiness, findings and the end of watches all read this one verdict.</item>
 /// <item><b>Report.</b> A follower puts its worst recent lag, its priority and its missing connections into each answer to a heartbeat. The leader
@@ -36,6 +37,9 @@ internal sealed class FitnessMeter
     /// <summary>No call waits for a commit of the database, and a large one takes seconds.</summary>
     private const int DatabasePeriods = 20;
 
+    /// <summary>A new leader starts all TTLs anew, so a slow step of a compaction on the same thread must not cost an election.</summary>
+    private const int ExpiryPeriods = 5;
+
     /// <summary>The periods for which slow applying is remembered. One large entry is slow on all members, and the leader may need longest.</summary>
     private const int ApplyMemoryPeriods = 10;
 
@@ -52,6 +56,7 @@ internal sealed class FitnessMeter
     private readonly WorkQueue _commit = new();
     private readonly WorkQueue _apply = new();
     private readonly WorkQueue _database = new();
+    private readonly WorkQueue _expiry = new();
     private readonly PoolProbe _pool;
     private readonly RecentPeak _appendPeak;
     private readonly RecentPeak _applyPeak;
@@ -83,6 +88,8 @@ internal sealed class FitnessMeter
 
     private int DatabaseTicks => DatabasePeriods * _period;
 
+    private int ExpiryTicks => ExpiryPeriods * _period;
+
     public static int Delay(int ticks, int limit) => Successor.StalledDelay * ticks / limit;
 
     /// <summary>The stall that another leader could end, with its delay. A stalled commit is none, because that leader would need the same majority.</summary>
@@ -94,6 +101,8 @@ internal sealed class FitnessMeter
             return (Stall.Apply, Delay(_apply.Standstill, StallTicks));
         if (_pool is { IsStalled: true, IsLate: true })
             return (Stall.Pool, Successor.StalledDelay);
+        if (_member.Options.FastFailover && ReferenceEquals(_stall, Stall.Expiry))
+            return (Stall.Expiry, Delay(_expiry.Standstill, ExpiryTicks));
         if (_member.Options.FastFailover && _database.Standstill > DatabaseTicks)
             return (Stall.Database, Delay(_database.Standstill, DatabaseTicks));
         return null;
@@ -106,6 +115,7 @@ internal sealed class FitnessMeter
         _commit.OnTick(_node.Commit, _node.Lead == 0 ? 0 : _node.LastIndex);
         _apply.OnTick(_state.AppliedIndex, Math.Min(_node.Commit, storedIndex));
         _database.OnTick(_state.CommittedBatches, _state.SealedBatches);
+        _expiry.OnTick(_state.LeaseExpiry.Turns, _state.LeaseExpiry.Turns + 1);
         _pool.OnTick();
 
         // A leader that cannot hear renewals would revoke the leases of healthy clients.
@@ -128,6 +138,8 @@ internal sealed class FitnessMeter
             return Stall.Commit;
         if (_pool.IsStalled)
             return Stall.Pool;
+        if (_expiry.Standstill > ExpiryTicks && _state.LeaseExpiry.IsOverdue())
+            return Stall.Expiry;
         return _database.Standstill > DatabaseTicks ? Stall.Database : null;
     }
 
@@ -169,6 +181,7 @@ internal sealed class FitnessMeter
     {
         int append = Delay(_append.Lag, ElectionTicks);
         int apply = Math.Max(Delay(_apply.Lag, StallTicks), Delay(_database.Lag, DatabaseTicks));
+        apply = Math.Max(apply, Delay(_expiry.Standstill, ExpiryTicks));
         int pool = Delay(_pool.Wait, _period);
         int unable = _healing.Serves && !_state.IsLeaving && _state.SpareBytes > 0 ? 0 : Successor.StalledDelay;
         int recent = Worst(_appendPeak.OnTick(append), _applyPeak.OnTick(apply), _poolPeak.OnTick(pool), unable);

@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# Runs the table of optional sinks with the programs in TENET_PROGRAMS. Each argument is a cluster: a trouble (hangs), or one row (hangs:log). Needs root.
+set -euo pipefail
+here=$(dirname "$0")
+LAB_ROOT=$(mktemp -d)
+trap 'rmdir "$LAB_ROOT"' EXIT
+export LAB_ROOT here PYTHONPATH=$here/../gray
+
+# The namespaces take all processes and mounts with them, and have no route to the outside.
+run_cluster() {
+  local output
+  if output=$(timeout 280 unshare --net --mount --pid --fork --mount-proc python3 -Bu "$here/story.py" "$1" 2>&1); then
+    echo "passed: $1 ($SECONDS s)"
+  else
+    printf 'FAILED: %s\n%s\n' "$1" "$output"
+    return 1
+  fi
+}
+export -f run_cluster
+
+(($# > 0)) || set -- hangs fails fills
+printf '%s\n' "$@" | xargs -P 3 -n 1 bash -c 'run_cluster "$0"'
