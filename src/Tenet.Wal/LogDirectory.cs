@@ -82,7 +82,10 @@ internal sealed class LogDirectory(IFileSystem files, string directory)
     {
         if (!files.DirectoryExists(Path))
             return;
-        foreach (string name in Names)
+
+        // An older release may have set a link aside, and its target may have a log again.
+        bool isLink = files.IsLink(Path);
+        foreach (string name in isLink ? [] : Names)
         {
             if (IsOfLog(name))
                 files.DeleteFile(PathOf(name));
@@ -90,7 +93,7 @@ internal sealed class LogDirectory(IFileSystem files, string directory)
                 Inner(name).Delete();
         }
 
-        if (Names.Count > 0)
+        if (!isLink && Names.Count > 0)
         {
             files.SyncDirectory(Path);
             return;

@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Raft;
@@ -73,6 +74,17 @@ public sealed class LogDirectoryTests
         Assert.Single(log.Damaged);
         log.Delete();
         Assert.Empty(OwnNames(disk));
+    }
+
+    [LinuxFact]
+    public void A_link_that_was_set_aside_is_deleted_without_the_log_behind_it()
+    {
+        using TemporaryDirectory directory = new();
+        WriteAheadLog.Create(OsFileSystem.Instance, directory["fast"], Metadata, Options()).Dispose();
+        Directory.CreateSymbolicLink(directory["wal.removed"], directory["fast"]);
+        new LogDirectory(OsFileSystem.Instance, directory["wal.removed"]).Delete();
+        Assert.Equal(["fast"], OsFileSystem.Instance.List(directory.Path));
+        Assert.True(WriteAheadLog.Exists(OsFileSystem.Instance, directory["fast"]));
     }
 
     private static SimFileSystem Mounted()

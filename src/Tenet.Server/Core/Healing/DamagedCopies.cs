@@ -63,7 +63,7 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
     }
 
     /// <summary>What to tell the operator if the member's data cannot be set aside; null if it can.</summary>
-    public string? PlaceAdvice() => !_member.IsPinned && _files.IsMountPoint(options.MemberDirectory) && HasData
+    public string? PlaceAdvice() => _files.IsMountPoint(options.MemberDirectory) && HasData
         ? $"the damaged data cannot be set aside, because {options.MemberDirectory} is a mount point. Stop this member and move its files away: the others then replace it"
         : null;
 
