@@ -111,5 +111,12 @@ public sealed class ProcessLogTests : IDisposable
             foreach (string line in Encoding.UTF8.GetString(buffer).Split('\n', StringSplitOptions.RemoveEmptyEntries))
                 Lines.Enqueue(JsonElement.Parse(line));
         }
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+                Reads.Dispose();
+            base.Dispose(disposing);
+        }
     }
 }

@@ -67,14 +67,14 @@ class Pipe:
 
 class Systemd:
     def __init__(self, path):
-        self.path, self.heard, self._hangs = path, set(), False
+        self.path, self.heard, self._hangs = path, [], False
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self._socket.bind(path)
         spawn(self._listen)
 
     def _listen(self):
         while not self._hangs:
-            self.heard.add(self._socket.recv(64))
+            self.heard.append(self._socket.recv(64))
 
     def hang(self):
         self._hangs = True

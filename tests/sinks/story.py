@@ -1,5 +1,4 @@
 """Breaks the sinks of the leader and of a follower, all at once, and shows that the cluster does not care. It runs in namespaces of its own (run.sh)."""
-import json
 import os
 import signal
 import subprocess
@@ -7,7 +6,8 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import PROGRAMS, Lab, attempt, b64, spawn, until
+from lab import Lab, attempt, b64, spawn, until
+from others import Pipe, Systemd
 from table import ROWS
 
 SNAPSHOT_ENTRIES = 20
@@ -21,11 +21,6 @@ def watch(member):
     assert next(answers)["result"]["created"]
     spawn(attempt, lambda: [seen.add(event["kv"]["key"]) for answer in answers for event in answer.get("result", {}).get("events", [])])
     return seen
-
-
-def shown(asked):
-    command = [f"{PROGRAMS}/tenetctl/tenetctl", f"--endpoints={asked.url}", "status", "-w", "json"]
-    return json.loads(subprocess.run(command, stdout=subprocess.PIPE).stdout)["findings"]
 
 
 def require_work(troubled, watched, name):
@@ -55,14 +50,14 @@ def require_findings(troubled, healthy, expected):
             assert set(clients.map(renew, range(RENEWALS_AT_ONCE))) == {"60"}, "the lease is not renewed"
         for member in troubled:
             member.put(value="v" * 1000)
-        findings = shown(healthy)
+        findings = healthy.status()
         expected[:] = [(member, code, text) for member, code, text in expected if not any(
             finding["code"] == code and text in finding["text"] and member.name in finding["members"] for finding in findings)]
         return not expected
     try:
         until("status names each trouble", are_shown, 120)
     except AssertionError:
-        print("missing:", expected, "of", *shown(healthy), sep="\n  ")
+        print("missing:", expected, "of", *healthy.status(), sep="\n  ")
         raise
 
 
@@ -91,18 +86,35 @@ def run(lab, trouble, sink=None):
     require_findings(troubled, healthy, expected)
     require_work(troubled, watched, "later")
     assert leader.put()["header"]["raft_term"] == term and all(member.passes("/readyz") and member.passes("/livez") for member in troubled)
-    assert not [finding for finding in shown(healthy) if finding["code"].startswith("sink-") and finding["level"] != "info" and healthy.name in finding["members"]]
+    assert not [finding for finding in healthy.status() if finding["code"].startswith("sink-") and finding["level"] != "info" and healthy.name in finding["members"]]
     for member in (follower, leader):
         assert member.end() == -signal.SIGTERM
         assert "closed etcd server" in member.log.read_text()
 
 
+def proxies(lab):
+    """Each feeds systemd's watchdog and stops, although nobody reads its log."""
+    member = lab.start()[0]
+    for port, command in enumerate(("gateway", "grpc-proxy"), 23790):
+        systemd, log = Systemd(f"{member.volume}/{command}"), Pipe(f"{member.volume}/{command}.log")
+        log.hang()
+        proxy = subprocess.Popen(
+            [member.program, command, "start", f"--endpoints={member.ip}:2379", f"--listen-addr=127.0.0.1:{port}"],
+            stderr=log.writer, env=os.environ | {"NOTIFY_SOCKET": systemd.path, "WATCHDOG_USEC": "800000"})
+        until(f"{command} is ready, and goes on feeding", lambda: systemd.heard[:1] == [b"READY=1"] and systemd.heard.count(b"WATCHDOG=1") > 3)
+        proxy.terminate()
+        assert proxy.wait(30) == -signal.SIGTERM
+
+
 def main(name):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("out of time"))
     os.environ["NO_PROXY"] = os.environ["no_proxy"] = "*"
-    lab = Lab(3)
+    lab = Lab(1 if name == "proxies" else 3)
     try:
-        run(lab, *name.split(":"))
+        if name == "proxies":
+            proxies(lab)
+        else:
+            run(lab, *name.split(":"))
     except BaseException:
         for member in lab.members:
             print(f"{member}:", *[line[:300] for line in member.log.read_text().splitlines() if '"debug"' not in line][-12:], sep="\n  ")

@@ -81,7 +81,7 @@ internal sealed class GuardedLog : IQueuedLog
         Volatile.Write(ref _levelDueAt, Environment.TickCount64 + LevelValidMilliseconds);
     }
 
-    private sealed class LogCalls(GuardedLog log) : HostCalls(Sink.Log)
+    private sealed class LogCalls(GuardedLog log) : HostCalls(new SinkHealth(Sink.Log))
     {
         protected override void WriteGap(long dropped) => log._target.Value.Warn("log lines were lost, because the host's logger threw or was too slow", new LogField("lines", dropped));
     }

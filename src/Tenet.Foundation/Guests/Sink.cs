@@ -42,6 +42,6 @@ internal sealed class Sink
     /// <summary>A write that takes longer hangs.</summary>
     public TimeSpan Patience { get; private init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>False for samples, of which load alone may cost some.</summary>
+    /// <summary>False for samples, of which load alone may cost some. Only the metric counts those.</summary>
     public bool IsLossNotable { get; private init; }
 }

@@ -18,6 +18,9 @@ internal sealed class SinkHealth(Sink sink, string place = "")
 
     public string Place => place;
 
+    /// <summary>False for the listeners of a process. One that throws may have heard another member, so that is only counted.</summary>
+    public bool ShowsFailures { get; init; } = true;
+
     /// <summary>The number of items so far that found the queue full, or whose write failed.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
@@ -33,7 +36,7 @@ internal sealed class SinkHealth(Sink sink, string place = "")
         {
             if (Hangs)
                 return "a write does not end";
-            return _failure is { } failure && Environment.TickCount64 - failure.At < FailureKeptMilliseconds ? failure.Cause : null;
+            return ShowsFailures && _failure is { } failure && Environment.TickCount64 - failure.At < FailureKeptMilliseconds ? failure.Cause : null;
         }
     }
 

@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Text;
 using System.Text.RegularExpressions;
 using Tenet.Client;
 using Tenet.Foundation.Files.Simulation;
@@ -28,6 +30,22 @@ public sealed partial class HostCodeTests
         log.Mended.Set();
         await log.Written.LineAsync("closed etcd server");
         Assert.Equal(throws, log.Written.Lines.Any(static line => line.Contains("log lines were lost", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_logger_that_throws_is_a_finding_and_its_lines_are_counted()
+    {
+        await using TenetMember member = await TenetMember.StartAsync(TenetOptions.InMemory(), new BrokenLog(throws: true));
+        await using TenetClient client = member.CreateClient();
+        await Eventually.TrueAsync("both are known", async _ =>
+        {
+            await client.Kv.CompactAsync((await client.Kv.PutAsync("key", "value")).Revision, physical: true);
+            ArrayBufferWriter<byte> page = new();
+            member.Metrics.WriteText(page);
+            string text = Encoding.UTF8.GetString(page.WrittenSpan);
+            string[] parts = ["{code=\"sink-failing\"} 2", "{code=\"sink-dropped\"} 2", "tenet_sink_dropped_total{sink=\"log\"} "];
+            return parts.All(text.Contains) && !text.Contains("{sink=\"log\"} 0", StringComparison.Ordinal);
+        });
     }
 
     [Fact]

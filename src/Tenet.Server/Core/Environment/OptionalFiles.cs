@@ -9,7 +9,7 @@ namespace Tenet.Server;
 /// <param name="hasThread">False if the caller runs the member's turns. Then each write is made at once.</param>
 internal sealed class OptionalFiles(bool hasThread)
 {
-    private readonly HostCalls _writes = new(Sink.Journal);
+    private readonly HostCalls _writes = new(new SinkHealth(Sink.Journal));
     private volatile bool _isClosed;
 
     /// <summary>Knows only of writes that hang. Failures go to whoever has asked.</summary>

@@ -30,8 +30,8 @@ internal sealed class SinkRules : IFindingRules
             // The journal shares the disk of the database, and a stall of that says more.
             if (health.Trouble is { } trouble && (health.Sink != Sink.Journal || _state.Fitness.Stall is null))
                 yield return new(Failing(health, trouble));
-            if (losses.Follow(health.Dropped - droppedBefore, _member.Now) is var (level, age))
-                yield return new(Lost(health, health.Sink.IsLossNotable ? level : Levels.Info, age));
+            if (health.Sink.IsLossNotable && losses.Follow(health.Dropped - droppedBefore, _member.Now) is var (level, age))
+                yield return new(Lost(health, level, age));
         }
     }
 
