@@ -2,7 +2,6 @@ using System.Text;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Hashes;
-using Tenet.Server;
 
 namespace Tenet.App.Setup;
 

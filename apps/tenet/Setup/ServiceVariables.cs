@@ -6,7 +6,6 @@ using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Net;
 using Tenet.Foundation.Processes;
-using Tenet.Server;
 
 namespace Tenet.App.Setup;
 

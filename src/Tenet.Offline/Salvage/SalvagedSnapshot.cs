@@ -4,7 +4,6 @@ using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
 using Tenet.Offline.Snapshots;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server;
 using Tenet.Server.Apply;
 using Tenet.State.Backends;
 using Tenet.State.Leases;

@@ -5,7 +5,6 @@ using Tenet.Foundation.Files;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server;
 
 namespace Tenet.App.Machines;
 
