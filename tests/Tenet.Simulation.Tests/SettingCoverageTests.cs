@@ -33,7 +33,7 @@ public sealed class SettingCoverageTests
     private static readonly (string Reason, string Names)[] ExcludedEnvironment =
     [
         ("The simulator always puts its own in this place.", "Files Clock Log Random Metrics Peers ResolveHost Secrets Background Pool Observer ListensForPeers"),
-        ("It needs real threads.", "Parallel CompleteOnPool BackendLockTimeout"),
+        ("It needs real threads.", "Parallel CompleteOnPool BackendLockTimeout Sinks OptionalFiles"),
         ("No discovery service or DNS is simulated.", "Discovery Services"),
         ("It connects a member with its host, and is no setting.", "BackgroundFailed StartCancellation Waits HealingFor"),
         ("A CA of its own needs TLS, which is not simulated.", "Machine"),
