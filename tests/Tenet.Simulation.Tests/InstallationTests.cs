@@ -1,7 +1,6 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Offline.Plans;
-using Tenet.Server;
 using Tenet.Server.Plans;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Installations;
