@@ -94,7 +94,7 @@ class Member:
 
     def mount_disk(self):
         """Puts the data directory on a file system that can be frozen."""
-        sh(f"cd {self.volume}; truncate -s 900M image; mkfs.ext4 -q image; mkdir disk; mount -o loop image disk")
+        sh(f"cd {self.volume}; truncate -s 900M image; mkfs.ext4 -q -m 0 image; mkdir disk; mount -o loop image disk")
         self.directory = f"{self.volume}/disk/data"
 
     @contextlib.contextmanager
