@@ -108,8 +108,8 @@ public sealed class BoltDatabase : IDisposable
     /// <summary>The duration of this process's last commit. Read it on the committing thread.</summary>
     public BoltCommitTimes LastCommit { get; internal set; }
 
-    /// <summary>The size of the pages that the last commit has written. For the committing thread only.</summary>
-    internal long LastCommitBytes { get; private set; }
+    /// <summary>How long the last commit has waited for its syncs, and the size of its pages. For the committing thread only.</summary>
+    internal (TimeSpan Time, long Bytes) LastSyncs { get; private set; }
 
     /// <summary>True if writes are refused.</summary>
     public bool IsReadOnly => _options.ReadOnly;
@@ -307,11 +307,10 @@ public sealed class BoltDatabase : IDisposable
             _verified.Grow(meta.HighWater);
         }
 
-        LastCommitBytes = pages.TotalBytes;
         _pageWriter.Begin(_file);
         pages.WriteTo(_pageWriter, _verified);
         _pageWriter.Flush();
-        Sync();
+        TimeSpan pagesTime = TimedSync();
 
         int slot = (int)(meta.TxId % 2);
         Span<byte> page = _pageWriter.Take(PageSize);
@@ -327,7 +326,7 @@ public sealed class BoltDatabase : IDisposable
             throw;
         }
 
-        Sync();
+        LastSyncs = (pagesTime + TimedSync(), pages.TotalBytes);
     }
 
     /// <summary>Makes a durable commit visible to new transactions.</summary>
@@ -433,6 +432,13 @@ public sealed class BoltDatabase : IDisposable
     {
         if (_options.LockMemory)
             _generation.Mapping.Lock(_fileLength);
+    }
+
+    private TimeSpan TimedSync()
+    {
+        TimeSpan startedAt = _options.Now();
+        Sync();
+        return _options.Now() - startedAt;
     }
 
     private void Sync()

@@ -43,4 +43,7 @@ public sealed record BoltOptions
 
     /// <summary>True if the caller has the free pages found before its first write: see <see cref="BoltDatabase.ScanPages"/>.</summary>
     internal bool DefersScan { get; init; }
+
+    /// <summary>A monotonic time, by which the syncs of commits are measured.</summary>
+    internal Func<TimeSpan> Now { get; init; } = static () => TimeSpan.Zero;
 }

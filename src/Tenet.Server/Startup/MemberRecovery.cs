@@ -322,6 +322,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             DiskReading.BeforeOpening(environment.Files, options.BackendPath, environment.CheckpointFromBytes);
             Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions
             {
+                Now = () => environment.Clock.GetElapsedTime(0),
                 BatchLimit = options.BackendBatchLimit,
                 BatchBytes = MemoryPlan.Of(options).BatchBytes,
                 UnsafeNoFsync = options.UnsafeNoFsync,

@@ -96,8 +96,8 @@ public sealed partial class Backend : IDisposable
     /// <summary>The duration of each part of the last commit. For the committing thread only.</summary>
     public BoltCommitTimes LastCommit => Volatile.Read(ref _database).LastCommit;
 
-    /// <inheritdoc cref="BoltDatabase.LastCommitBytes"/>
-    internal long LastCommitBytes => Volatile.Read(ref _database).LastCommitBytes;
+    /// <inheritdoc cref="BoltDatabase.LastSyncs"/>
+    internal (TimeSpan Time, long Bytes) LastSyncs => Volatile.Read(ref _database).LastSyncs;
 
     /// <summary>The number of open read transactions.</summary>
     public int OpenReads => Volatile.Read(ref _database).OpenReads;
@@ -344,6 +344,7 @@ public sealed partial class Backend : IDisposable
 
     private static BoltOptions BoltOptionsOf(BackendOptions options) => new()
     {
+        Now = options.Now,
         ReadOnly = options.ReadOnly,
         NoSync = options.UnsafeNoFsync,
         LockMemory = options.LockMemory,

@@ -33,4 +33,7 @@ public sealed record BackendOptions
 
     /// <summary>Null to keep no checkpoint.</summary>
     internal Checkpoints.CheckpointOptions? Checkpoint { get; init; }
+
+    /// <summary>A monotonic time, by which the syncs of commits are measured.</summary>
+    internal Func<TimeSpan> Now { get; init; } = static () => TimeSpan.Zero;
 }

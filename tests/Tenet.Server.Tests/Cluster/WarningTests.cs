@@ -65,6 +65,15 @@ public sealed class WarningTests
         Assert.Equal("", Said());
     }
 
+    [Fact]
+    public void Commits_that_take_long_before_they_sync_are_no_slow_disk()
+    {
+        _cluster = TestCluster.Started(1);
+        _cluster[0].Disk.Faults = new Delay(_cluster.Clock, static operation => operation.Operation == DiskOperation.Write && operation.Path.EndsWith("/db", StringComparison.Ordinal) ? 0.2 : 0);
+        Write(slices: 8);
+        Assert.Equal("", Said());
+    }
+
     [Theory]
     [InlineData("crash")]
     [InlineData("stall")]
@@ -194,7 +203,8 @@ public sealed class WarningTests
         Run(5);
     }
 
-    private void OnSync(string file, Func<double> seconds) => _cluster[0].Disk.Faults = new SlowSync(_cluster.Clock, file, seconds);
+    private void OnSync(string file, Func<double> seconds) =>
+        _cluster[0].Disk.Faults = new Delay(_cluster.Clock, operation => operation.IsSync && operation.Path.Contains(file, StringComparison.Ordinal) ? seconds() : 0);
 
     private void Write(int slices, int putsEach = 1, string value = "v")
     {
@@ -224,12 +234,12 @@ public sealed class WarningTests
         }
     }
 
-    private sealed class SlowSync(VirtualClock clock, string file, Func<double> seconds) : IDiskFaults
+    private sealed class Delay(VirtualClock clock, Func<DiskEvent, double> seconds) : IDiskFaults
     {
         public void Before(in DiskEvent operation)
         {
-            if (operation.IsSync && operation.Path.Contains(file, StringComparison.Ordinal))
-                clock.Advance(TimeSpan.FromSeconds(seconds()));
+            if (seconds(operation) is > 0 and var delay)
+                clock.Advance(TimeSpan.FromSeconds(delay));
         }
     }
 }

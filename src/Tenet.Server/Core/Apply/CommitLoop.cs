@@ -38,9 +38,10 @@ internal sealed class CommitLoop(
         {
             long startedAt = member.Clock.GetTimestamp();
             backend.Commit(batch);
-            TimeSpan took = member.Clock.GetElapsedTime(startedAt);
-            member.Metrics.BackendCommit.Observe(took.TotalSeconds);
-            member.Metrics.SlowCommits.Observe(took, backend.LastCommitBytes);
+            member.Metrics.BackendCommit.Observe(member.Clock.GetElapsedTime(startedAt).TotalSeconds);
+
+            // The rest of a commit is computing, which a busy machine draws out however fast its disk is.
+            member.Metrics.SlowCommits.Observe(backend.LastSyncs.Time, backend.LastSyncs.Bytes);
             BoltCommitTimes times = backend.LastCommit;
             member.Metrics.CommitRebalance.Observe(times.Rebalance.TotalSeconds);
             member.Metrics.CommitSpill.Observe(times.Spill.TotalSeconds);
