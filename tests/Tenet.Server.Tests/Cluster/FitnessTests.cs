@@ -197,18 +197,24 @@ public sealed class FitnessTests
     [Fact]
     public void A_mass_expiry_that_the_majority_takes_slowly_is_no_stall()
     {
-        for (int i = 0; i < 1_000; i++)
+        for (int i = 0; i < 600; i++)
             _ = _leader.Running.Lease.LeaseGrant(new() { TTL = 2 }, _cluster.Call).AsTask();
-        Run(1);
-        for (int second = 0; second < 9; second++)
+        Run(1.9);
+
+        // Every other round lets one batch through.
+        for (int round = 0; round < 8; round++)
         {
             _first.Stalled = _second.Stalled = ["log"];
-            Run(0.9);
+            _leader.Stalled = round % 2 == 0 ? [] : ["leases"];
+            Run(0.8);
             Assert.Null(_leader.State.Fitness.Stall);
             _first.Stalled = _second.Stalled = [];
-            Run(0.001);
+            _leader.Stalled = ["leases"];
+            Run(0.1);
         }
 
+        _leader.Stalled = [];
+        Assert.NotEqual(0, _leader.Running.Engine.Data.Lessor.Count);
         Run(2);
         Assert.Equal((0, _term), (_leader.Running.Engine.Data.Lessor.Count, _cluster.Leader.State.Term));
     }
