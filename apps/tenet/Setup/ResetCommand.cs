@@ -68,7 +68,8 @@ internal sealed class ResetCommand(FlagSet flags)
         bool isInterrupted = File.Exists(Path.Combine(_setup.DataDirectory, DataFiles.FoundingToken)) || Directory.Exists(Path.Combine(pki, MachineLayout.Staged));
         if (!installation.IsConfigured && !isInterrupted && !File.Exists(Path.Combine(pki, MachineLayout.Mark)))
             return [];
-        IEnumerable<string> data = installation.IsConfigured ? DataOf(installation.Member) : DataOf(new MemberOptions { Name = "", DataDirectory = Path.GetFullPath(_setup.DataDirectory) }).Where(_ => isInterrupted);
+        MemberOptions member = installation.IsConfigured ? installation.Member : new() { Name = "", DataDirectory = Path.GetFullPath(_setup.DataDirectory) };
+        IEnumerable<string> data = installation.IsConfigured || isInterrupted ? DataOf(member) : [];
         IEnumerable<string> ofService = ServiceVariables.FileNames.Prepend(ServiceChange.DirectoryName).Select(name => Path.Combine(_setup.Directory, name));
         string configuration = installation.ConfigurationPath;
         return [.. KeysIn(pki), .. data, .. ofService, configuration + Installation.BeforeCopy, configuration + ".new", configuration];

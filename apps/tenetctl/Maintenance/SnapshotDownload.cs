@@ -82,7 +82,9 @@ internal sealed class SnapshotDownload(Session session, string path)
 
     private DurableFile Open()
     {
-        if (path.Length > 0 && PrivateFile.IsSpecial(Path.GetFullPath(path)))
+        if (path.Length == 0)
+            throw new CommandException(ExitCode.Interrupted, "the name of the file is empty");
+        if (PrivateFile.IsSpecial(Path.GetFullPath(path)))
             throw new CommandException(ExitCode.Interrupted, $"{path} is no regular file. Give the name of one");
         try
         {
