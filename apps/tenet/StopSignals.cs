@@ -67,7 +67,7 @@ internal sealed class StopSignals : IDisposable
     /// <summary>Writes etcd's log line. It and the lines of the stop get out even if the log's reader is far behind.</summary>
     public static void Log(PosixSignal signal, ProcessLog log)
     {
-        log.MakeRoom();
+        log.DropBacklog();
         log.Info("received signal; shutting down", new LogField("signal", signal == PosixSignal.SIGTERM ? "terminated" : "interrupt"));
     }
 

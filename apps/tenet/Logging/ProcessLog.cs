@@ -22,7 +22,7 @@ internal sealed class ProcessLog(LogLevel least, IReadOnlyList<LogOutput> output
             return;
         bool isEnd = level >= LogLevel.Panic;
         if (isEnd)
-            MakeRoom();
+            DropBacklog();
         DateTimeOffset now = time.GetLocalNow();
         string? caller = null;
         lock (_lock)
@@ -43,11 +43,11 @@ internal sealed class ProcessLog(LogLevel least, IReadOnlyList<LogOutput> output
     /// <summary>Writes a text between the lines, only where a person reads them.</summary>
     public void ShowAtTerminal(string text) => outputs.FirstOrDefault(static each => each.Format == LogFormat.Terminal)?.Post(Encoding.UTF8.GetBytes(text), text.Length);
 
-    /// <inheritdoc cref="SinkQueue{T}.MakeRoom"/>
-    public void MakeRoom()
+    /// <inheritdoc cref="SinkQueue{T}.DropBacklog"/>
+    public void DropBacklog()
     {
         foreach (LogOutput output in outputs)
-            output.MakeRoom();
+            output.DropBacklog();
     }
 
     public Task FlushAsync() => Task.WhenAll(outputs.Select(static output => output.FlushAsync()));

@@ -54,7 +54,7 @@ internal sealed class GuardedLog : IQueuedLog
             return;
         bool isEnd = level >= LogLevel.Panic;
         if (isEnd)
-            _calls.MakeRoom();
+            _calls.DropBacklog();
         LogField[] kept = fields.ToArray();
         _calls.Post(() => _target.Value.Write(level, logger, message, kept), isEnd ? 0 : BytesOf(message) + kept.Sum(static field => BytesOf(field.Value)));
     }

@@ -11,7 +11,7 @@ internal abstract class SinkQueue<T>(SinkHealth health)
 
     private const long BytesMax = 2 << 20;
 
-    /// <summary>What <see cref="MakeRoom"/> keeps: the last words before an end, and no more than a slow reader takes in time.</summary>
+    /// <summary>What <see cref="DropBacklog"/> keeps: the last words before an end, and no more than a slow reader takes in time.</summary>
     private const long LastBytes = 16 << 10;
 
     /// <summary>The thread lets items gather for so long. To wake it for each one would cost more than the item.</summary>
@@ -78,7 +78,7 @@ internal abstract class SinkQueue<T>(SinkHealth health)
     }
 
     /// <summary>Before an end: if the sink is behind, the oldest items go, so that the last ones get out in time.</summary>
-    public void MakeRoom()
+    public void DropBacklog()
     {
         lock (_lock)
         {

@@ -80,12 +80,12 @@ public static partial class PosixProcess
         return (request.Happened & (PollError | PollHangUp)) != 0;
     }
 
-    /// <summary>Writes all bytes. It waits for room also if another process has made the descriptor non-blocking.</summary>
+    /// <summary>Writes all bytes. It waits for space also if another process has made the descriptor non-blocking.</summary>
     /// <exception cref="IOException">The reader has gone, or the disk is full.</exception>
     internal static void Write(int descriptor, ReadOnlySpan<byte> bytes)
     {
         int wouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
-        PollRequest room = new() { Descriptor = descriptor, Wanted = PollWritable };
+        PollRequest writable = new() { Descriptor = descriptor, Wanted = PollWritable };
         while (!bytes.IsEmpty)
         {
             nint written = write(descriptor, bytes, (nuint)bytes.Length);
@@ -93,7 +93,7 @@ public static partial class PosixProcess
             if (error == 0)
                 bytes = bytes[(int)written..];
             else if (error == wouldBlock)
-                _ = poll(ref room, 1, Timeout.Infinite);
+                _ = poll(ref writable, 1, Timeout.Infinite);
             else if (error != InterruptedError)
                 throw new IOException(Marshal.GetPInvokeErrorMessage(error), error);
         }

@@ -112,9 +112,15 @@ internal ref struct MessageFields
                 OnlyTerm = Index is null && Reject is not true,
             },
             MessageType.MsgVote or MessageType.MsgPreVote => new VoteRequest(
-                To, From, term, (MessageType)Type == MessageType.MsgPreVote, logTerm, index, Context.Span.SequenceEqual(CampaignTransfer)) { LostLeaders = LostLeadersIn(Entries) },
+                To, From, term, (MessageType)Type == MessageType.MsgPreVote, logTerm, index, Context.Span.SequenceEqual(CampaignTransfer))
+            {
+                LostLeaders = LostLeadersIn(Entries),
+            },
             MessageType.MsgVoteResp or MessageType.MsgPreVoteResp => new VoteResponse(
-                To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false) { LostLeaders = LostLeadersIn(Entries) },
+                To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false)
+            {
+                LostLeaders = LostLeadersIn(Entries),
+            },
             MessageType.MsgSnap => new InstallSnapshot(To, From, term, Snapshot ?? Raft.Snapshot.Empty),
             MessageType.MsgHeartbeat => new Heartbeat(To, From, term, Commit ?? 0, Context) { SpareBytes = SpareBytes, IsSpareUnknown = Reject ?? false },
             MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context)
