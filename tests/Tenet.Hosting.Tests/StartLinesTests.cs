@@ -1,4 +1,5 @@
 using System.Net;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
@@ -38,6 +39,9 @@ public sealed class StartLinesTests
     public void The_initial_cluster_is_logged_only_when_a_member_is_founded()
     {
         _disk.CreateDirectory("/data/member/wal");
+        Assert.Equal(false, Value(Announced(Options()), "member-initialized"));
+
+        _disk.Open("/data/member/wal/0000000000000000-0000000000000000.wal", FileOpenMode.CreateNew, FileAccess.Write).Dispose();
         LogField[] line = Announced(Options());
         Assert.Equal(true, Value(line, "member-initialized"));
         Assert.Equal(("", ""), (Value(line, "initial-cluster"), Value(line, "initial-cluster-token")));

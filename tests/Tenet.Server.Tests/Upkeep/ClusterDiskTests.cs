@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
-using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.SelfHealing;
