@@ -203,6 +203,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has dropped lines of its audit log. The line with the event lost says how many, and since when."
+  - name: tenet-sinks
+    rules:
+      - alert: TenetLogLinesLost
+        expr: increase(tenet_sink_dropped_total{sink="log"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped lines of its log. Check the log's reader, or the disk of --log-outputs."
   - name: tenet-versions
     rules:
       - alert: TenetVersionsDiffer

@@ -299,6 +299,15 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetAuditLinesLost",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
       - {expr: 'count by (job) (ALERTS{alertname="TenetAuditLinesLost",alertstate="firing"})', eval_time: 70m}
+  - name: TenetLogLinesLost
+    interval: 1m
+    input_series:
+      - {series: 'tenet_sink_dropped_total{job="bad",instance="m1",sink="log"}', values: '0x4 7x70'}
+      - {series: 'tenet_sink_dropped_total{job="good",instance="m2",sink="log"}', values: '3x75'}
+      - {series: 'tenet_sink_dropped_total{job="good",instance="m2",sink="traces"}', values: '0+1x75'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetLogLinesLost",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetLogLinesLost",alertstate="firing"})', eval_time: 70m}
   - name: TenetVersionsDiffer
     interval: 1m
     input_series:
