@@ -63,7 +63,10 @@ class Member:
         sh(f"mount -o remount,size={shutil.disk_usage(self.volume).total + added_bytes} '{self.volume}'")
 
     def fill(self, leaving):
-        sh(f"fallocate -l {shutil.disk_usage(self.volume).free - leaving} '{self.volume}/other'")
+        """Another program's file grows, until only so many bytes are free."""
+        with (self.volume / "other").open("ab") as file:
+            if (more := shutil.disk_usage(self.volume).free - leaving) > 0:
+                os.posix_fallocate(file.fileno(), file.tell(), more)
 
     def start(self):
         peers = ",".join(f"{member}={member.peer_url}" for member in self.cluster.members)

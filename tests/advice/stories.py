@@ -204,11 +204,14 @@ def small_leader(flood, cluster):
 
 def other_files(flood, cluster):
     """They take all but a part of the reserve. Deleting keys would let writes through, and still nobody is told to."""
+    def is_refused():
+        """The members give up old segments, and the other program takes that space too."""
+        for member in cluster.members:
+            member.fill(leaving=50 * MIB)
+        return not any(member.takes_writes() for member in cluster.members)
     start(cluster, DISK._replace(disk_mebibytes=600))
     require_accepted(cluster.members, flood, 800)
-    for member in cluster.members:
-        member.fill(leaving=50 * MIB)
-    cluster.wait_until("writes are refused", lambda: not cluster.members[0].takes_writes())
+    cluster.wait_until("writes are refused", is_refused)
     assert all(member.is_ready() for member in cluster.members)
     for advice in Person(cluster).run("tenetctl usage"), Person(cluster).attempt("tenetctl status").stdout:
         assert "Other files take" in advice and not re.search(" del |delete those|delete keys", advice), advice
