@@ -78,6 +78,14 @@ public sealed class FindingTests
     }
 
     [Fact]
+    public void Damage_that_a_member_may_not_heal_is_a_finding()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => options with { SelfHeal = false });
+        cluster[0].Healing.Database.ReportDamage("a page has a wrong checksum");
+        Assert.Equal(["critical database-damaged", "", ""], cluster.Members.Select(static member => Said(member.Running)));
+    }
+
+    [Fact]
     public void A_prefix_fills_and_only_root_learns_its_name()
     {
         using TestMember member = TestMember.Started();

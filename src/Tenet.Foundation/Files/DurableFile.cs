@@ -12,7 +12,10 @@ internal sealed class DurableFile : SequentialStream
     private readonly IFileSystem _files;
     private readonly string _path;
     private readonly string _draft;
+    private readonly bool _countsLinks;
     private long _length;
+    private bool _isClosed;
+    private bool _isReplaced;
     private bool _isEnded;
 
     /// <param name="files">The file system.</param>
@@ -26,6 +29,9 @@ internal sealed class DurableFile : SequentialStream
         // To empty a leftover would also empty its other names, or the target of a link.
         files.DeleteFile(_draft);
         Draft = files.Open(_draft, FileOpenMode.CreateNew, FileAccess.ReadWrite, permissions);
+
+        // Some file systems give every file a link count of 0.
+        _countsLinks = !HasNoName;
     }
 
     /// <summary>For a writer that chooses its offsets or its pace.</summary>
@@ -35,13 +41,16 @@ internal sealed class DurableFile : SequentialStream
 
     public override long Length => _length;
 
+    private bool HasNoName => Draft is OsFile real && OperatingSystem.IsLinux() && Posix.HasNoName(real.Handle);
+
     /// <summary>Finishes files that belong together, on one file system. All are durable before the first gets its name.</summary>
     public static void Finish(params DurableFile[] together)
     {
         foreach (DurableFile file in together)
         {
             file.Draft.Sync();
-            file.Draft.Dispose();
+            if (!file.CloseOwnDraft())
+                throw new IOException($"another process has deleted {file._draft}, or writes the same file; let one finish before the next begins");
         }
 
         DurableName.Rename(together[0]._files, [.. together.Select(static file => (file._draft, file._path))]);
@@ -78,10 +87,22 @@ internal sealed class DurableFile : SequentialStream
         base.Dispose(disposing);
     }
 
+    /// <summary>A second writer takes this draft for a leftover, and puts its own there. This one must then neither rename nor delete that.</summary>
+    /// <returns>False if the name is another's.</returns>
+    private bool CloseOwnDraft()
+    {
+        if (!_isClosed)
+            _isReplaced = _countsLinks && HasNoName;
+        _isClosed = true;
+        Draft.Dispose();
+        return !_isReplaced;
+    }
+
     private void Abandon()
     {
         _isEnded = true;
-        Draft.Dispose();
+        if (!CloseOwnDraft())
+            return;
         try
         {
             _files.DeleteFile(_draft);

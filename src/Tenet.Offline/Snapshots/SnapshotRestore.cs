@@ -102,7 +102,9 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         // etcdutl refuses every directory that exists, and so every mount point.
         LogDirectory wal = new(files, target.Wal);
         wal.Recover();
-        if (wal.HasLog || files.FileExists(target.Wal))
+        if (wal.HasLog)
+            throw new OfflineException($"wal-dir \"{target.Wal}\" exists, and has a log. Move its *.wal files away, or name another directory");
+        if (files.FileExists(target.Wal))
             throw new OfflineException($"wal-dir \"{target.Wal}\" exists");
     }
 

@@ -158,7 +158,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             if (from.Index > backend.ConsistentIndex)
                 backend = TakeReceived(backend, received, from.Index, existed);
             CheckBackend(backend);
-            WalRecovery recovery = WriteAheadLog.Open(environment.Files, options.EffectiveWalDirectory, from, _walOptions);
+            WalRecovery recovery = OpenLog(from);
             log = recovery.Log;
             return Restart(recovery, from, backend);
         }
@@ -167,6 +167,19 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             log?.Dispose();
             backend.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>A log that begins after its last snapshot has lost segments, or the records of later snapshots. That is damage like any other.</summary>
+    private WalRecovery OpenLog(WalSnapshot from)
+    {
+        try
+        {
+            return WriteAheadLog.Open(environment.Files, options.EffectiveWalDirectory, from, _walOptions);
+        }
+        catch (FileNotFoundException failure)
+        {
+            throw new CorruptionException(options.EffectiveWalDirectory, 0, $"a segment with the entries after {from.Index}", failure.Message);
         }
     }
 

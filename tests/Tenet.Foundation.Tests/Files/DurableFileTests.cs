@@ -35,6 +35,32 @@ public sealed class DurableFileTests
         Assert.All(AfterPowerCuts(disk), static left => Assert.Equal(("key", "certificate"), (TextOf(left, "/a/b/key"), TextOf(left, "/c/certificate"))));
     }
 
+    [LinuxFact]
+    public void A_writer_whose_draft_a_second_one_has_replaced_neither_finishes_nor_deletes_that()
+    {
+        DirectoryInfo directory = Directory.CreateTempSubdirectory("tenet-files-");
+        try
+        {
+            string path = Path.Combine(directory.FullName, "file");
+            File.WriteAllText(path, "old");
+            using DurableFile first = new(OsFileSystem.ForOutput, path);
+            first.Write("first"u8);
+            using DurableFile second = new(OsFileSystem.ForOutput, path);
+            second.Write("sec"u8);
+            Assert.Contains("another process", Assert.Throws<IOException>(first.Finish).Message, StringComparison.Ordinal);
+            first.Dispose();
+            Assert.Equal("old", File.ReadAllText(path));
+
+            second.Write("ond"u8);
+            second.Finish();
+            Assert.Equal("second", File.ReadAllText(path));
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
     [Fact]
     public void A_file_that_is_not_finished_leaves_the_old_one_and_no_draft()
     {

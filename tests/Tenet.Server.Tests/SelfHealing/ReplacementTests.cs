@@ -51,6 +51,17 @@ public sealed class ReplacementTests
         RequireHeals(cluster, damaged, keepsId: true);
     }
 
+    [Fact]
+    public void A_log_that_begins_after_its_last_snapshot_is_damaged_too()
+    {
+        TestCluster cluster = Filled();
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        damaged.Stop();
+        damaged.Disk.Rename(LogFile, "/data/member/wal/0000000000000001-0000000000000049.wal");
+        RequireHeals(cluster, damaged, keepsId: false);
+        Assert.Single(damaged.Copies);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -141,6 +141,20 @@ public sealed class ClusterDiskTests
         Assert.Equal(-1, cluster.Leader.Running.Engine.Data.Store.CompactRevision);
     }
 
+    [Fact]
+    public void A_write_waits_for_the_commit_of_a_compaction_that_has_freed_its_space()
+    {
+        TestCluster cluster = TestCluster.Started(1, static options => options with { BackendBatchInterval = 5 * Second });
+        long revision = Enumerable.Range(0, 20).Select(_ => cluster.Put(cluster.Leader, "k", Large).Header.Revision).Max();
+        cluster.CommitDatabases();
+        cluster.Leader.Disk.CapacityBytes = cluster.Leader.Disk.OccupiedBytes + LeftBytes;
+        cluster.RunFor(2 * Second);
+        Assert.Equal(LimitErrors.DiskIsFull, Refusal(cluster, cluster.Leader));
+
+        cluster.Run(cluster.Leader.Running.Kv.Compact(new() { Revision = revision }, cluster.Call));
+        cluster.Put(cluster.Leader, "k", "v");
+    }
+
     private static MemberOptions Kept(MemberOptions options) => options with { Upkeep = true, QuotaMode = QuotaMode.InUse };
 
     private static void Fill(TestCluster cluster, long leftBytes, params ClusterMemberUnderTest[] members)

@@ -2,6 +2,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Tests.Upkeep;
 
@@ -58,6 +59,15 @@ public sealed class DecisionTests
         UpkeepDecision shared = new(decision.Facts with { Disk = decision.Facts.Disk with { OtherBytes = decision.Facts.FileBytes + 1 } });
         SpaceLimit advice = new LimitAdvice(shared, shared.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage();
         Assert.Empty(advice.Steps.Except([SpaceSteps.Compact, SpaceSteps.Defragment, SpaceSteps.Raise]));
+    });
+
+    [Fact]
+    public void A_member_that_is_full_alone_promises_no_compaction_that_upkeep_leaves_out() => ForAll(static decision =>
+    {
+        UpkeepDecision alone = new(decision.Facts with { DiskStanding = DiskStanding.FullAlone });
+        HistoryLimit disk = alone.Limits.Single(static limit => limit.Name == SpaceLimits.Disk);
+        if (disk.Excess == 0)
+            Assert.DoesNotContain("Upkeep compacts", new LimitAdvice(alone, disk).ToMessage().Summary, StringComparison.Ordinal);
     });
 
     [Fact]

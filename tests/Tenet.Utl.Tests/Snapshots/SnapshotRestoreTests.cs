@@ -123,7 +123,7 @@ public sealed class SnapshotRestoreTests
         await RestoreAsync(files, Options);
         Assert.Equal("data-dir \"/restored\" not empty or could not be read", await RefusedAsync(files, Options));
         await RestoreAsync(files, Options with { DataDirectory = "/first", WalDirectory = "/w" });
-        Assert.Equal("wal-dir \"/w\" exists", await RefusedAsync(files, Options with { DataDirectory = "/other", WalDirectory = "/w" }));
+        Assert.Equal("wal-dir \"/w\" exists, and has a log. Move its *.wal files away, or name another directory", await RefusedAsync(files, Options with { DataDirectory = "/other", WalDirectory = "/w" }));
     }
 
     [Theory]

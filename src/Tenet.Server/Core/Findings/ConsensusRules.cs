@@ -67,6 +67,6 @@ internal sealed class ConsensusRules(LocalMember member, IEngineView state, IPee
     private Finding NotDialled(ClusterMember[] lockedOut) => Finding.Of(
         "peer-one-way", Levels.Warning, $"{member.Options.Name} cannot be dialled",
         $"It reaches {Phrases.Listed(lockedOut.Select(NameOf))}, but no connection comes back. So it gets no snapshot from there, and as leader no renewals of leases.",
-        "Check the firewall, the DNS name and the certificate of its peer URL.",
+        "Check the firewall, the DNS name and the certificate of its peer URL. If its log has lines `rejected connection`, the peer's own certificate is at fault.",
         member.MemberId.ToString());
 }

@@ -21,6 +21,8 @@ internal sealed class HealingRules(MemberOptions options, IEngineView state, IHe
             yield return new(CommonFindings.Corrupt()) { IsPublic = true };
         if (healing.Step is { State: not HealingState.Healthy } own)
             yield return Heals(options.Name, own.State, own.Next);
+        if (healing.Database.HasUnhealedDamage)
+            yield return new(Unhealed()) { IsPublic = true };
         foreach (HealingPeer peer in peers.All)
             yield return Heals(peer.Name, peer.State, next: "");
         if (votes.StatusLine() is { } line)
@@ -44,6 +46,12 @@ internal sealed class HealingRules(MemberOptions options, IEngineView state, IHe
         "peer-forked", Levels.Critical, "A member has another history",
         string.Join(' ', lines.Select(Phrases.Sentence)),
         "Keep that member's data until you have chosen, and do what its log says.");
+
+    private Finding Unhealed() => Finding.Of(
+        "database-damaged", Levels.Critical, $"The database of {options.Name} is damaged",
+        "It runs with `--self-heal=false`, so calls that need the damaged data fail there. Its log names the damage.",
+        "If other members run, restart it without that flag, and it heals when it meets the damage again. Otherwise restore a backup.",
+        options.Name);
 
     private Finding WithholdsVote(string line) => Finding.Of(
         "vote-withheld", Levels.Critical, $"{options.Name} withholds its vote", Phrases.Sentence(line), "If no leader is elected within seconds, do as this says.", options.Name);

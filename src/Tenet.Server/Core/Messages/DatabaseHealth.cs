@@ -32,6 +32,9 @@ internal sealed class DatabaseHealth(MemberOptions options, WakeSignal healing)
         set => _isTrusted = value;
     }
 
+    /// <summary>True if damage was found with healing off.</summary>
+    public bool HasUnhealedDamage => _hasUnhealedDamage;
+
     /// <summary>False once damage was found, also with healing off. A commit that meets a damaged page stops the member.</summary>
     public bool MayCompact => _damage is null && !_hasUnhealedDamage;
 

@@ -44,7 +44,8 @@ internal sealed class MemberRequests
         Applied = new AppliedIndexWaits(member.Clock, state, environment.Completions);
         Proposals = new Proposals(member, state, shedReason, environment.Completions, Ids, data.Auth, Pending, inboxes.Consensus);
         Admission = new Admission(member, data.Quota, Proposals);
-        _space = new SpaceAdmission(member, data, space, Admission, Proposals);
+        Commits = new BackendCommits(environment.Completions, inboxes.Apply);
+        _space = new SpaceAdmission(member, data, space, Admission, Proposals, Commits);
         Reads = new LinearizableReads(member, state, environment.Completions, Ids, inboxes.Consensus);
         int threads = environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
         Scheduler scheduler = environment.Scheduler;
@@ -52,7 +53,6 @@ internal sealed class MemberRequests
         WholeReads = new LongReads("tenet hashes", (threads + 1) / 2, scheduler);
         Stepped = new SteppedReads(member, state, reportDamage, data.Members, data.Memory, LongReads, data.Store.Limits, scheduler);
         Access = new Authorization(member, state, data.Auth, data.Lessor, tokens, Reads, Applied);
-        Commits = new BackendCommits(environment.Completions, inboxes.Apply);
         Leadership = new Leadership(member, state, environment.Peers, environment.Completions, data.Members, inboxes.Consensus);
         Headers = new ResponseHeaders(member, state, data.Store);
     }

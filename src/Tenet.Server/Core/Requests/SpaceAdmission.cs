@@ -13,7 +13,7 @@ namespace Tenet.Server.Requests;
 /// Every write of a client passes here, because no member can refuse it once it is in the log. A write that does not fit the <see cref="SpaceRule"/> waits
 /// while space is being freed. Otherwise it is refused, with the step that helps.
 /// </summary>
-internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceMeter meter, Admission admission, Proposals proposals)
+internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceMeter meter, Admission admission, Proposals proposals, BackendCommits commits)
 {
     /// <summary>A write needs no reservation if so many like it would fit. Fewer can be under way.</summary>
     private const long WritesMax = 4 * (long)Admission.ApplyLagMax;
@@ -30,6 +30,7 @@ internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceM
     private readonly Lock _lock = new();
     private long _reservedMemory;
     private long _reservedDisk;
+    private (long Revision, Task Commit) _compaction = (-1, Task.CompletedTask);
 
     /// <returns>What is reserved for the write until it has been applied; null if it is far from all limits.</returns>
     /// <exception cref="RefusalException">It does not fit.</exception>
@@ -121,7 +122,19 @@ internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceM
             return meter.Decide().Frees(limit) || !meter.IsSettled;
 
         // etcd's quota does not wait.
-        return limit != SpaceLimits.Quota && data.Store.HasCompactionWork;
+        return limit != SpaceLimits.Quota && (data.Store.HasCompactionWork || (limit == SpaceLimits.Disk && !IsCompactionCommitted()));
+    }
+
+    /// <summary>A compaction that has ended frees its last pages only with the next commit.</summary>
+    private bool IsCompactionCommitted()
+    {
+        long revision = data.Store.CompactRevision;
+        lock (_lock)
+        {
+            if (_compaction.Revision < revision && !data.Store.HasCompactionWork)
+                _compaction = (revision, commits.CommitAsync());
+            return _compaction.Revision >= revision && _compaction.Commit.IsCompleted;
+        }
     }
 
     /// <summary>The verdict is taken under the lock, so that each other write counts at least once: in the state, or as reserved.</summary>

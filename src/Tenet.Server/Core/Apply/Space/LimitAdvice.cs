@@ -2,6 +2,7 @@ using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Apply;
 
@@ -28,6 +29,9 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
     private bool IsAlarmed => Facts.HasOwnAlarm && limit.Name == SpaceLimits.Quota;
 
     private bool IsFilledByOthers => limit.Name == SpaceLimits.Disk && Facts.Disk.OtherBytes > Facts.FileBytes;
+
+    /// <summary>No write waits for a disk that the others can do without, so upkeep spares the history.</summary>
+    private bool IsLeftByUpkeep => limit is { Name: SpaceLimits.Disk, Excess: 0 } && Facts.DiskStanding == DiskStanding.FullAlone;
 
     private string OtherFiles => $"Other files take {ByteCounts.Format(Facts.Disk.OtherBytes)} of the disk, and the database {ByteCounts.Format(Facts.FileBytes)}. {Enlarging}";
 
@@ -63,14 +67,16 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         long live = limit.Used - limit.History - limit.Parts.Gaps;
         if (Facts.IsCompacting && live < NearBytes)
             return [(null, "A compaction is freeing space. Look again when it has ended.")];
-        (string? Step, string Text)[] chores = [.. Facts.HasUpkeep ? ChoresOfUpkeep() : Chores()];
+        (string? Step, string Text)[] chores = [.. Facts.HasUpkeep && !IsLeftByUpkeep ? ChoresOfUpkeep() : Chores()];
         long left = live + (CanDefragment ? 0 : limit.Parts.Gaps);
+
+        // Nobody is told to delete data that takes less than other files.
+        if (IsFilledByOthers)
+            return [.. chores, (SpaceSteps.Raise, OtherFiles)];
         if (left < NearBytes && (!limit.IsFull || chores.Length > 0))
             return [.. chores, .. ForLargeWrites(limit.Limit - left)];
 
-        // Nobody is told to delete data that takes little, or less than other files.
-        if (IsFilledByOthers)
-            return [.. chores, (SpaceSteps.Raise, OtherFiles)];
+        // Nor data that takes little.
         return live < limit.Limit / 4 ? [.. chores, (SpaceSteps.Raise, Phrases.Sentence(Raising()))] : [.. chores, Removal(), (SpaceSteps.Raise, $"Or {Raising()}.")];
     }
 
