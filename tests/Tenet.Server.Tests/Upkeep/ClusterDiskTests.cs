@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.SelfHealing;
@@ -14,6 +15,9 @@ public sealed class ClusterDiskTests
 {
     /// <summary>Less than the reserve, and enough for the writes of a test.</summary>
     private const int LeftBytes = 3 << 20;
+
+    private const string Raising = "the disk is full; raising alarm";
+    private const string Disarmed = "disarmed alarm; the database has space again";
 
     private static readonly string Large = new('v', 100_000);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -38,7 +42,7 @@ public sealed class ClusterDiskTests
         }
 
         Assert.StartsWith("A majority has space", Finding(cluster, full[0]).Text, StringComparison.Ordinal);
-        Assert.DoesNotContain(cluster.Members, static member => member.Log.Has("raising alarm"));
+        Assert.DoesNotContain(cluster.Members, static member => member.Log.Has(Raising));
         Free(cluster, full);
         Assert.All(cluster.Members, member => Assert.Null(Readiness(cluster, member)));
     }
@@ -88,11 +92,12 @@ public sealed class ClusterDiskTests
 
         Harm.MakeLeader(cluster, others[3]);
         cluster.RunFor(4 * Second);
-        Assert.False(others[0].Log.Has("disarmed alarm"));
+        Assert.False(others[0].Log.Has(Disarmed));
 
         others[2].Start();
         cluster.RunFor(2 * Second);
         cluster.Put(others[0], "k", "v");
+        Assert.True(others[0].Log.Has(Raising) && others[0].Log.Has(Disarmed));
     }
 
     [Fact]
@@ -144,15 +149,21 @@ public sealed class ClusterDiskTests
     [Fact]
     public void A_write_waits_for_the_commit_of_a_compaction_that_has_freed_its_space()
     {
-        TestCluster cluster = TestCluster.Started(1, static options => options with { BackendBatchInterval = 5 * Second });
-        long revision = Enumerable.Range(0, 20).Select(_ => cluster.Put(cluster.Leader, "k", Large).Header.Revision).Max();
+        TestCluster cluster = TestCluster.Started(1);
+        ClusterMemberUnderTest member = cluster.Leader;
+        cluster.Put(member, "k", new string('v', 1_400_000));
+        long revision = cluster.Put(member, "k", "small").Header.Revision;
         cluster.CommitDatabases();
-        cluster.Leader.Disk.CapacityBytes = cluster.Leader.Disk.OccupiedBytes + LeftBytes;
-        cluster.RunFor(2 * Second);
-        Assert.Equal(LimitErrors.DiskIsFull, Refusal(cluster, cluster.Leader));
+        Fill(cluster, LeftBytes + 500_000, member);
+        Assert.Equal(LimitErrors.DiskIsFull, Refusal(cluster, member));
 
-        cluster.Run(cluster.Leader.Running.Kv.Compact(new() { Revision = revision }, cluster.Call));
-        cluster.Put(cluster.Leader, "k", "v");
+        member.Stalled = ["commit"];
+        cluster.Run(member.Running.Kv.Compact(new() { Revision = revision }, cluster.Call));
+        Task<PutResponse> put = member.Running.Kv.Put(TestMember.PutRequest("k", "v"), cluster.Call).AsTask();
+        cluster.RunFor(Second);
+        Assert.True(member.Log.Has("finished scheduled compaction"));
+        member.Stalled = [];
+        cluster.Run(put);
     }
 
     private static MemberOptions Kept(MemberOptions options) => options with { Upkeep = true, QuotaMode = QuotaMode.InUse };
