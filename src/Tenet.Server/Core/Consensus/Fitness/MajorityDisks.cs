@@ -41,7 +41,7 @@ internal sealed class MajorityDisks(LocalMember member, EngineState state, RaftN
 
     private static long OfMajority(IEnumerable<long> voters, int count) => voters.OrderDescending().ElementAtOrDefault(count / 2);
 
-    /// <summary>The answer is known once it no longer depends on the followers that have not answered.</summary>
+    /// <summary>The result is known only if the followers that have not answered could not change it.</summary>
     private long? Judge(IReadOnlyList<ulong> voters, long own)
     {
         long?[] known = [.. voters.Select(id => id == node.Id ? own : followers.SpareBytesOf(id))];
