@@ -45,7 +45,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             return null;
         try
         {
-            DiskReading.BeforeOpening(environment.Files, options.BackendPath, largeBytes: 0);
+            DiskReading.BeforeOpening(environment.Files, options.BackendPath, environment.CheckpointFromBytes);
             using Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions { ReadOnly = true, LockTimeout = environment.BackendLockTimeout });
             MemberStore stored = new(backend);
             if (!ClusterVersions.MayHaveOldMembers(stored.Current.ClusterVersion))

@@ -49,7 +49,16 @@ public sealed partial class Backend : IDisposable
         _open = NewBatch(before: null);
         _database = database;
         _committed = new CommittedState(database);
-        _lastApplied = ReadLastApplied(_committed);
+        try
+        {
+            _lastApplied = ReadLastApplied(_committed);
+        }
+        catch
+        {
+            _committed.Release();
+            throw;
+        }
+
         _committedIndex = ConsistentIndex;
     }
 

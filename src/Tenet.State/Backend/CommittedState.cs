@@ -24,10 +24,19 @@ internal sealed class CommittedState
     {
         _database = database;
         _transaction = database.BeginRead();
-        for (int i = 0; i < BucketNames.Count; i++)
-            _buckets[i] = _transaction.Bucket(BucketNames.Of((Bucket)i));
-        if (Bucket(Backends.Bucket.Key) is { } records)
-            UnverifiedRecords = _transaction.WithoutChecksums(records);
+        try
+        {
+            for (int i = 0; i < BucketNames.Count; i++)
+                _buckets[i] = _transaction.Bucket(BucketNames.Of((Bucket)i));
+            if (Bucket(Backends.Bucket.Key) is { } records)
+                UnverifiedRecords = _transaction.WithoutChecksums(records);
+        }
+        catch
+        {
+            // An open read keeps the file locked.
+            _transaction.Dispose();
+            throw;
+        }
     }
 
     public BoltReadTransaction Transaction => _transaction;

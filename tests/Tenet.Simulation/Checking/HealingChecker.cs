@@ -48,6 +48,10 @@ internal sealed class HealingChecker(World world)
     {
         foreach (SimMember machine in world.Members.Where(static machine => machine.IsRunning))
             Review(machine);
+
+        // A member whose disk was mounted after its replacement may not campaign, and so sends nothing that a peer could refuse.
+        if (world.FaultMix.IsOver)
+            world.Network.RefuseRemoved();
         world.After(ReviewInterval, Begin);
     }
 

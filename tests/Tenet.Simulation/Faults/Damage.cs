@@ -30,6 +30,10 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
             TakeImage(machine);
         if (World.Listed() is not { Voters.Count: >= VotersMin } cluster || cluster.Members.Any(static listed => listed.Name.Length == 0))
             return;
+
+        // The members that run may not have heard of a removal yet.
+        if (cluster.Members.Any(listed => World.FindByUrl(listed.PeerUrls[0]) is not { IsWanted: true }))
+            return;
         int injured = Machines.Count(static machine => machine.Injury.IsOpen);
         if (injured >= (ChangesMembers ? 1 : cluster.Voters.Count - 1) || Machines.Any(static machine => machine.Injury.IsMiswritten))
             return;

@@ -33,4 +33,6 @@ internal sealed class Injury
     public (ulong Id, long Since) Serving { get; set; }
 
     public bool IsOpen => ToLog || ToDatabase || IsMiswritten;
+
+    public override string ToString() => $"log {ToLog}, database {ToDatabase}, miswritten {IsMiswritten}";
 }

@@ -37,7 +37,7 @@ internal sealed partial class World
             if (Healings.IsStranded)
                 return false;
             IEnumerable<string> stuck = _members.Where(static member => member.IsWanted && (!member.IsServing || member.Injury.IsOpen))
-                .Select(static member => $"{member.Name} ({member.Member?.Engine.Healing.Step.ToString() ?? member.LastFailure})");
+                .Select(static member => $"{member.Name} ({member.Member?.Engine.Healing.Step.ToString() ?? member.LastFailure}; {member.Injury})");
             throw new CheckFailedException(new Violation(CheckerNames.Healing, $"not healed {RecoveryMax.TotalSeconds:F0} s after the faults: {string.Join(", ", stuck)}"));
         }
 
@@ -82,11 +82,15 @@ internal sealed partial class World
         }
     }
 
+    /// <summary>A leader's snapshot can replace a wrong database while its member waits for a person.</summary>
+    private bool AsksForDisarming(ulong id) => _members.Exists(member => member is { IsRunning: true, Injury.IsMiswritten: false } && member.MemberId == id
+        && member.Member!.Engine.Healing.Step.Next.Contains("its history equals that of the others", StringComparison.Ordinal));
+
     private async Task<bool> DisarmAsync()
     {
         SimMember asked = PickForClient(_schedule);
         AlarmResponse? alarms = await Operator.AskAsync<AlarmResponse>(asked, new AlarmRequest());
-        foreach (AlarmMember alarm in alarms?.Alarms.Where(alarm => alarm.MemberID == 0 || Healings.ByHand > 0) ?? [])
+        foreach (AlarmMember alarm in alarms?.Alarms.Where(alarm => alarm.MemberID == 0 || Healings.ByHand > 0 || AsksForDisarming(alarm.MemberID)) ?? [])
         {
             AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = alarm.MemberID, Alarm = alarm.Alarm };
             await Operator.AskAsync<AlarmResponse>(asked, request);

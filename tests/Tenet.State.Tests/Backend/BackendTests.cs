@@ -1,6 +1,7 @@
 using System.Text;
 using Tenet.Bolt;
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.State.Backends;
 using Tenet.State.Tests.Mvcc;
@@ -35,6 +36,31 @@ public class BackendTests
         Put(backend, "e", "later");
         Assert.Equal("b=sealed c=open d=open e=later", Scan(backend, Bucket.Cluster));
         Assert.Equal("b=sealed c=open d=open", Scan(before, Bucket.Cluster));
+    }
+
+    [Fact]
+    public void An_opening_that_meets_damage_leaves_the_file_unlocked()
+    {
+        SimFileSystem sound = new();
+        sound.CreateDirectory(System.IO.Path.GetDirectoryName(Path)!);
+        using (Backend backend = Backend.Open(sound, Path, new BackendOptions()))
+        {
+            for (int i = 0; i < 200; i++)
+                backend.Put(Bucket.Meta, Encoding.ASCII.GetBytes($"key {i}"), "value"u8);
+            backend.CommitNow();
+        }
+
+        int failures = 0;
+        for (long at = 100; at < sound.OccupiedBytes; at += 4096)
+        {
+            SimFileSystem damaged = sound.Clone();
+            damaged.FlipBit(Path, at, 0);
+            failures += Record.Exception(() => Backend.Open(damaged, Path, new BackendOptions { ReadOnly = true }).Dispose()) is CorruptionException ? 1 : 0;
+            using IFile file = damaged.Open(Path, FileOpenMode.Existing, FileAccess.ReadWrite);
+            Assert.True(file.TryLock(FileLockKind.Flock), $"damage at {at}");
+        }
+
+        Assert.InRange(failures, 2, 100);
     }
 
     [Fact]
