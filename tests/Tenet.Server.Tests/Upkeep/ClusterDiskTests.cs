@@ -66,8 +66,11 @@ public sealed class ClusterDiskTests
     public void Without_a_majority_that_has_space_the_alarm_stops_writes_and_all_stay_ready(int size, int count)
     {
         TestCluster cluster = TestCluster.Started(size);
-        ClusterMemberUnderTest[] full = [.. cluster.Members.Take(count)];
-        Fill(cluster, LeftBytes, full);
+        ClusterMemberUnderTest leader = cluster.Leader;
+        ClusterMemberUnderTest[] full = [.. cluster.Members.OrderBy(member => member == leader).Take(count - 1), leader];
+        Fill(cluster, LeftBytes, full[..^1]);
+        Fill(cluster, LeftBytes, leader);
+        Assert.Same(leader, cluster.Leader);
         foreach (ClusterMemberUnderTest member in cluster.Members)
         {
             Assert.Equal(full.Contains(member) ? LimitErrors.DiskIsFull : EtcdErrors.NoSpace, Refusal(cluster, member));

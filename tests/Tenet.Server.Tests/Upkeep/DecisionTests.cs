@@ -59,6 +59,9 @@ public sealed class DecisionTests
         UpkeepDecision shared = new(decision.Facts with { Disk = decision.Facts.Disk with { OtherBytes = decision.Facts.FileBytes + 1 } });
         SpaceLimit advice = new LimitAdvice(shared, shared.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage();
         Assert.Empty(advice.Steps.Except([SpaceSteps.Compact, SpaceSteps.Defragment, SpaceSteps.Raise]));
+
+        UpkeepDecision alone = new(shared.Facts with { DiskStanding = DiskStanding.FullAlone });
+        Assert.DoesNotContain(SpaceSteps.Compact, new LimitAdvice(alone, alone.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage().Steps);
     });
 
     [Fact]

@@ -245,7 +245,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _followers.OnTick(isOwnLogSlow: Successor.Notable(_meter.LogDelay) > 0);
         _priority.OnTick(now);
         Publish(measured with { Disk = _disks.Measure(_confState) }, now);
-        _handOver.OnTick(_state.Fitness.Successors, now);
+        _handOver.OnTick(_state.Fitness.Successors, _state.Fitness.Disk.Standing, now);
         _outbox.Report = _meter.Report;
         _outbox.IsMute = _handOver.IsMute;
     }

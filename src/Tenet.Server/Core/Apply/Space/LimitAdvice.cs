@@ -70,9 +70,9 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         (string? Step, string Text)[] chores = [.. Facts.HasUpkeep && !IsLeftByUpkeep ? ChoresOfUpkeep() : Chores()];
         long left = live + (CanDefragment ? 0 : limit.Parts.Gaps);
 
-        // Nobody is told to delete data that takes less than other files.
+        // Nobody is told to delete data that takes less than other files, or to give up history while writes go on.
         if (IsFilledByOthers)
-            return [.. chores, (SpaceSteps.Raise, OtherFiles)];
+            return [.. Facts.DiskStanding == DiskStanding.FullAlone ? [] : chores, (SpaceSteps.Raise, OtherFiles)];
         if (left < NearBytes && (!limit.IsFull || chores.Length > 0))
             return [.. chores, .. ForLargeWrites(limit.Limit - left)];
 

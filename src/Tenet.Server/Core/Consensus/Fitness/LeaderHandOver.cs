@@ -25,8 +25,9 @@ internal sealed class LeaderHandOver(LocalMember member, RaftNode node, FitnessM
 
     /// <summary>Once for each tick.</summary>
     /// <param name="successors">The best first.</param>
+    /// <param name="disk">What this member's disk means for the cluster.</param>
     /// <param name="now">The timestamp.</param>
-    public void OnTick(IReadOnlyList<Successor> successors, long now)
+    public void OnTick(IReadOnlyList<Successor> successors, DiskStanding disk, long now)
     {
         bool leads = node.Role == RaftRole.Leader;
         IsMute &= leads && own.IsLogStalled;
@@ -37,7 +38,7 @@ internal sealed class LeaderHandOver(LocalMember member, RaftNode node, FitnessM
         if (own.OwnStall() is (Stall stall, int delay))
             Escape(successors, stall, delay, now);
         else if (!node.IsTransferring && HasMajority(successors, Successor.StalledDelay))
-            Improve(successors, now);
+            Improve(successors, disk, now);
     }
 
     private void Escape(IReadOnlyList<Successor> successors, Stall stall, int delay, long now)
@@ -51,9 +52,10 @@ internal sealed class LeaderHandOver(LocalMember member, RaftNode node, FitnessM
         IsMute = true;
     }
 
-    private void Improve(IReadOnlyList<Successor> successors, long now)
+    private void Improve(IReadOnlyList<Successor> successors, DiskStanding disk, long now)
     {
-        if (own.Report.SpareBytes == 0)
+        // Without a majority that has space, the alarm protects this member. A successor of etcd would not tell anybody to raise it.
+        if (disk == DiskStanding.FullAlone)
         {
             // The next write may stop this member. A voter whose disk is full too reports the delay of a stall.
             IEnumerable<Successor> withSpace = successors.Where(static voter => voter is { CanTakeOver: true, Delay: < Successor.StalledDelay, ReachesAll: true });
