@@ -1,8 +1,11 @@
 using Google.Protobuf;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Messages;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.SelfHealing;
 using Tenet.Server.Tests.Support;
@@ -80,6 +83,40 @@ public sealed class ClusterDiskTests
         Assert.StartsWith("No majority", Finding(cluster, full[0]).Text, StringComparison.Ordinal);
         Free(cluster, full[((size - 1) / 2)..]);
         cluster.Members.ForEach(member => cluster.Put(member, "k", "v"));
+    }
+
+    [Fact]
+    public void An_alarm_for_a_disk_ends_after_a_restart_with_space_and_a_later_one_stays()
+    {
+        TestCluster cluster = TestCluster.Started(2);
+        ClusterMemberUnderTest full = cluster.FollowerOf(cluster.Leader);
+        Fill(cluster, LeftBytes, full);
+        Assert.Equal(EtcdErrors.NoSpace, Refusal(cluster, cluster.Leader));
+        full.CutPower(new SeededRandom(1));
+        Assert.Equal(0, WholeFile.Read(full.Disk, "/data/member/disk-alarm")?.Length);
+        full.Disk.CapacityBytes = long.MaxValue;
+        full.Start();
+        cluster.RunFor(4 * Second);
+        cluster.Put(cluster.Leader, "k", "v");
+
+        cluster.Run(full.Running.Maintenance.Alarm(new() { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Nospace, MemberID = full.Id }, cluster.Call));
+        cluster.RunFor(4 * Second);
+        Assert.Equal(EtcdErrors.NoSpace, Refusal(cluster, cluster.Leader));
+    }
+
+    [Fact]
+    public void A_disk_that_has_space_again_raises_no_alarm_by_its_last_report()
+    {
+        TestCluster cluster = TestCluster.Started(2);
+        ClusterMemberUnderTest full = cluster.FollowerOf(cluster.Leader);
+        full.Stalled = ["space"];
+        Fill(cluster, LeftBytes, full);
+        full.Stalled = ["space", "spare space"];
+        Free(cluster, [full]);
+        full.Stalled = ["spare space"];
+        cluster.RunFor(2 * Second);
+        Assert.Equal(DiskStanding.StopsWrites, full.State.Fitness.Disk.Standing);
+        Assert.False(full.Log.Has(Raising));
     }
 
     [Fact]

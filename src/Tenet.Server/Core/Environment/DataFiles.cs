@@ -14,6 +14,7 @@ internal static class DataFiles
     public const string Loss = "loss";
     public const string Checkpoint = CheckpointOptions.FileName;
     public const string Share = "share";
+    public const string DiskAlarm = "disk-alarm";
     public const string ConfirmedDatabase = "db.confirmed";
     public const string Times = "times";
     public const string Journal = "journal";

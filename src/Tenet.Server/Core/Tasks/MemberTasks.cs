@@ -67,7 +67,8 @@ internal sealed class MemberTasks
         SpareSpace spare = new(member, state, data, space);
         spare.Measure();
         Disk.Repeat(new Chore("spare space", spare.NextInterval, spare.Measure));
-        Disk.Repeat(new Chore("space", spare.NextInterval, new NoSpaceAlarm(member, state, data, space, requests.Proposals).RunAsync));
+        NoSpaceAlarm alarm = new(member, state, data, space, spare, new DiskAlarmMark(member, environment.Files), requests.Proposals);
+        Disk.Repeat(new Chore("space", spare.NextInterval, alarm.RunAsync));
 
         foreach (Chore check in new CorruptionCheck(member, state, healing, environment.Questions, data, requests).Chores())
             Checks.Repeat(check);

@@ -13,12 +13,15 @@ namespace Tenet.Server.Tasks;
 /// Raises NOSPACE when this member's disk is full and no majority has space, and ends alarms that are over. A member ends its own, because only it knows
 /// its sizes. The leader ends that of an absent member, which can raise it again. Every change goes through the log.
 /// </summary>
-internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, MemberData data, SpaceMeter meter, Proposals proposals)
+internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, MemberData data, SpaceMeter meter, SpareSpace spare, DiskAlarmMark mark, Proposals proposals)
 {
     private static readonly TimeSpan AbsenceMin = TimeSpan.FromSeconds(10);
 
+    /// <summary>An alarm whose proposal has timed out, or that a start has not applied yet, shows within this time.</summary>
+    private static readonly TimeSpan DelayMax = TimeSpan.FromSeconds(10);
+
     private TimeSpan? _absentSince;
-    private bool _isForDisk;
+    private TimeSpan? _clearSince;
 
     private bool CountsUse => member.Options.QuotaMode == QuotaMode.InUse;
 
@@ -28,18 +31,22 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
     {
         IReadOnlyList<Alarm> alarms = data.Alarms.Get(AlarmType.Nospace);
         _absentSince = alarms.Any(IsAbsent) ? _absentSince ?? member.Now : null;
+        bool hasOwn = alarms.Any(alarm => alarm.MemberId == member.MemberId);
+        _clearSince = hasOwn || state.Lead == 0 ? null : _clearSince ?? member.Now;
         if (state.Lead == 0)
             return;
-        if (!alarms.Any(alarm => alarm.MemberId == member.MemberId))
+
+        // The standing is some ticks old, and upkeep may have freed the disk since. So the disk itself has the last word.
+        if (!hasOwn && state.Fitness.Disk.Standing == DiskStanding.StopsWrites && !IsBeingFreed() && spare.IsFull)
         {
-            _isForDisk = state.Fitness.Disk.Standing == DiskStanding.StopsWrites && !IsBeingFreed();
-            if (_isForDisk)
-            {
-                await RaiseAsync();
-                return;
-            }
+            _clearSince = null;
+            mark.Set(true);
+            await RaiseAsync();
+            return;
         }
 
+        if (member.Now - _clearSince >= DelayMax)
+            mark.Set(false);
         if (alarms.Count == 0)
             return;
 
@@ -62,7 +69,7 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
     private bool IsOver(Alarm alarm)
     {
         bool isOwn = alarm.MemberId == member.MemberId;
-        if (isOwn && _isForDisk)
+        if (isOwn && mark.IsSet)
             return HasDisk;
         bool mayEnd = isOwn || data.Members.Current.WasRemoved(alarm.MemberId) ? CountsUse : IsAbsent(alarm) && member.Now - _absentSince >= AbsenceMin;
         return mayEnd && data.Quota.HasSpace && HasDisk;
@@ -84,6 +91,8 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
     {
         if (!await TryChangeAsync(AlarmRequest.Types.AlarmAction.Deactivate, alarm.MemberId, "failed to disarm alarm"))
             return;
+        if (alarm.MemberId == member.MemberId)
+            mark.Set(false);
         member.Log.Info(
             "disarmed alarm; the database has space again",
             new LogField("quota-size-bytes", data.Quota.Bytes),

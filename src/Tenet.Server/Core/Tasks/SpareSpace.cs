@@ -14,6 +14,8 @@ internal sealed class SpareSpace(LocalMember member, EngineState state, MemberDa
 
     private (long Used, TimeSpan At)? _noted;
 
+    public bool IsFull => IsFullAt(meter.Disk, data.Backend.Expected.InUse);
+
     /// <summary>Short where a disk could fill between two looks.</summary>
     public TimeSpan NextInterval() =>
         state.Fitness.Disk is { Voters: > 1 } and ({ Own: < DiskFitness.AmpleBytes } or { Majority: < DiskFitness.AmpleBytes }) ? ShortInterval : Interval;
@@ -23,11 +25,11 @@ internal sealed class SpareSpace(LocalMember member, EngineState state, MemberDa
         (DiskSpace disk, long used) = (meter.Disk, data.Backend.Expected.InUse);
         if (_noted is not { } noted || member.Now - noted.At >= _reportAgeMax)
             (meter.EarlierUsedBytes, _noted) = (_noted?.Used ?? used, (used, member.Now));
-        state.SpareBytes = IsFull(disk, used) ? 0 : Math.Clamp(disk.Limit - used, 1, DiskFitness.AmpleBytes);
+        state.SpareBytes = IsFullAt(disk, used) ? 0 : Math.Clamp(disk.Limit - used, 1, DiskFitness.AmpleBytes);
     }
 
     /// <summary>Under its own alarm a disk needs more space to count, so that the alarm does not return with the next write.</summary>
-    private bool IsFull(DiskSpace disk, long used)
+    private bool IsFullAt(DiskSpace disk, long used)
     {
         if (disk.IsExhausted && !disk.IsLogShrinking)
             return true;
