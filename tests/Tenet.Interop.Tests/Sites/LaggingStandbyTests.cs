@@ -35,9 +35,9 @@ public sealed class LaggingStandbyTests : IAsyncLifetime
         Assert.Equal(before, AllFiles());
 
         // The new log cannot be made, which shows only when the rest is built.
-        await File.WriteAllTextAsync(_far["log.staging"], "");
-        Assert.Contains("log.staging", (await _far.RunAsync("tenet", "take-over")).Errors);
-        File.Delete(_far["log.staging"]);
+        await File.WriteAllTextAsync(_far["log/wal.staging"], "");
+        Assert.Contains("wal.staging", (await _far.RunAsync("tenet", "take-over")).Errors);
+        File.Delete(_far["log/wal.staging"]);
         Assert.Equal(before, AllFiles());
 
         await _far.KillAtAsync("data/member.staging", "take-over");
@@ -145,8 +145,10 @@ public sealed class LaggingStandbyTests : IAsyncLifetime
     {
         Match advice = Regex.Match(refusal, @"move (.*) away, and run '\w+ (.*?)'");
         Assert.True(advice.Success, refusal);
-        foreach (string directory in advice.Groups[1].Value.Split(" and "))
-            Directory.Move(directory, _far[$"{Path.GetFileName(directory)}.before"]);
+        string[] places = advice.Groups[1].Value.Split(" and the segments in ");
+        Directory.Move(places[0], _far["member.before"]);
+        foreach (string segment in places[1..].SelectMany(static log => Directory.GetFiles(log, "*.wal")))
+            File.Move(segment, _far[$"{Path.GetFileName(segment)}.before"]);
         return advice.Groups[2].Value.Split(' ');
     }
 
