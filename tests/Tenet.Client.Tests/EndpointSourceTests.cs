@@ -29,7 +29,10 @@ public sealed class EndpointSourceTests(SharedServers servers)
         InitialMember[] cluster = [.. added.Members.Select(static member => new InitialMember(member.Name.Length > 0 ? member.Name : "second", [.. member.PeerURLs]))];
         await using TenetMember second = await StartAsync("second", ports[2], ports[3], cluster, InitialClusterState.Existing);
         await Eventually.TrueAsync("the client uses the new member", () => client.Invoker.Pool.Endpoints.Contains($"http://127.0.0.1:{ports[2]}"));
-        await client.Cluster.RemoveAsync(gone);
+
+        // A member that is asked to remove itself may be shut out before it hears of the commit, and then cannot tell the outcome.
+        await using TenetClient atSecond = new(new TenetClientOptions { Endpoints = [$"127.0.0.1:{ports[2]}"] });
+        await atSecond.Cluster.RemoveAsync(gone);
         await first.DisposeAsync();
         Assert.Equal("hello", (await client.Kv.GetAsync("greeting"))?.ValueText);
         await Eventually.TrueAsync("the client forgets the old member", () => client.Invoker.Pool.Endpoints.SequenceEqual([$"http://127.0.0.1:{ports[2]}"]));
