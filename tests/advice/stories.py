@@ -220,6 +220,19 @@ def other_files(flood, cluster):
     cluster.wait_until("writes are accepted", lambda: all(member.takes_writes() for member in cluster.members))
 
 
+def history_without_reserve(flood, steps, cluster):
+    """Free pages are of no use without the reserve. But the live data is small, so its copy fits into the last of the disk."""
+    def is_refused():
+        for member in cluster.members:
+            member.fill(leaving=8 * MIB)
+        return not any(member.takes_writes() for member in cluster.members)
+    start(cluster, DISK._replace(disk_mebibytes=400))
+    require_accepted(cluster.members, flood, steps)
+    cluster.wait_until("writes are refused", is_refused)
+    Person(cluster).free_space()
+    require_accepted(cluster.members, flood, steps // 10)
+
+
 def blocks_for_root(flood, steps, cluster):
     """df shows no free space, and root may write 100 MiB. The member takes what is beyond its reserve, and no more."""
     member, = cluster.members
@@ -284,6 +297,7 @@ story("disk-minority", ALL[2:], small_leader, LARGE_VALUES[0])
 story("disk-other-files", SOME, other_files, LARGE_VALUES[0])
 story("disk-root", ALL[:1], blocks_for_root, *LARGE_VALUES)
 story("disk-one-key", ALL, rewritten, DISK._replace(disk_mebibytes=300), history(1, MIB), 400)
+story("disk-no-reserve", ALL, history_without_reserve, history(1, MIB), 110)
 
 story("gibibyte", ALL[1:2], gibibyte)
 

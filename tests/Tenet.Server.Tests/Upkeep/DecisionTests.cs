@@ -93,6 +93,26 @@ public sealed class DecisionTests
         }
     }
 
+    [Theory]
+    [InlineData(3, 2, false, "defragment raise")]
+    [InlineData(119, 2, false, "compact defragment raise")]
+    [InlineData(119, 9, false, "raise")]
+    [InlineData(3, 2, true, "raise")]
+    [InlineData(119, 2, true, "raise")]
+    public void A_disk_without_its_reserve_is_freed_by_a_copy_that_fits(long usedMegabytes, long liveMegabytes, bool takesWrites, string steps)
+    {
+        const long File = 178 << 20;
+        UpkeepDecision decision = new(new()
+        {
+            FileBytes = File,
+            Pages = new(usedMegabytes << 20, (usedMegabytes - liveMegabytes) << 20),
+            MemoryLimit = Size,
+            Disk = DiskSpace.Unknown.Next(File, 8 << 20, hasCopy: false),
+            DiskStanding = takesWrites ? DiskStanding.FullAlone : DiskStanding.StopsWrites,
+        });
+        Assert.Equal(steps.Split(' '), new LimitAdvice(decision, decision.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage().Steps);
+    }
+
     private static void ForAll(Action<UpkeepDecision> check)
     {
         SeededRandom random = new(80);

@@ -12,6 +12,9 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
     private const double MemoryFillMax = 0.75;
     private const string Enlarging = "Enlarge the disk, or delete other files, but none of the member or of its archive.";
 
+    private static readonly (string? Step, string Text) Compacting = (SpaceSteps.Compact, "Compact the history.");
+    private static readonly (string? Step, string Text) Defragmenting = (SpaceSteps.Defragment, "Defragment the database.");
+
     private SpaceFacts Facts => decision.Facts;
 
     private double NearBytes => limit.Limit * (limit.Name == SpaceLimits.Memory ? MemoryFillMax : CommonFindings.FillMax);
@@ -90,17 +93,29 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
     {
         if (Facts.Disk.IsLogFull)
             yield return (null, "The log has no space for its next segment, on the disk of `--wal-dir` if that is set.");
-        if (Facts.Disk.IsExhausted && decision.ShrinksFile && decision.FitsCopy())
-            yield return Facts.HasUpkeep ? (null, "Upkeep defragments, which makes the file smaller.") : (SpaceSteps.Defragment, "Defragment the database.");
+        foreach ((string? Step, string Text) chore in Facts.Disk.IsExhausted ? Shrinking() : [])
+            yield return chore;
         yield return (SpaceSteps.Raise, IsFilledByOthers ? OtherFiles : $"Deleting keys does not free the disk by itself. {Enlarging}");
+    }
+
+    /// <summary>While writes go on, they need the last of the disk, and the history stays.</summary>
+    private (string? Step, string Text)[] Shrinking()
+    {
+        if (decision.ShrinksFile() && decision.FitsCopy())
+            return [Facts.HasUpkeep ? (null, "Upkeep defragments, which makes the file smaller.") : Defragmenting];
+        if (Facts.DiskStanding == DiskStanding.FullAlone)
+            return [];
+        if (decision.FitsLastCopy())
+            return [Defragmenting];
+        return decision.FitsLastCopy(limit.History) ? [Compacting, Defragmenting] : [];
     }
 
     private IEnumerable<(string? Step, string Text)> Chores()
     {
         if (HasHistory)
-            yield return (SpaceSteps.Compact, "Compact the history.");
+            yield return Compacting;
         if (HasGaps)
-            yield return CanDefragment ? (SpaceSteps.Defragment, "Defragment the database.") : (null, "A defragmentation would help, but the disk has no space for a copy.");
+            yield return CanDefragment ? Defragmenting : (null, "A defragmentation would help, but the disk has no space for a copy.");
     }
 
     private IEnumerable<(string? Step, string Text)> ChoresOfUpkeep()

@@ -56,15 +56,18 @@ internal sealed class UpkeepDecision
     /// <summary>The defragmentation that upkeep wants; null if none is worth its cost.</summary>
     public DueDefragmentation? Defragmentation => Acts ? Limits.Select(DefragmentationFor).Append(Routine()).MaxBy(static due => due?.Urgency) : null;
 
-    /// <summary>True if a defragmentation would give the disk a good part of its reserve.</summary>
-    public bool ShrinksFile => Facts.FileBytes - Facts.FreshFreeBytes - CopyBytes > Facts.Disk.Reserve / 4;
-
     private bool Acts => Facts is { HasUpkeep: true, IsDamaged: false };
 
     private long CopyBytes => Facts.Pages.Used - Facts.Pages.Gaps;
 
     /// <summary>True if the disk can hold a copy of the database, once so many bytes of it are gone.</summary>
     public bool FitsCopy(long freedBytes = 0) => CopyBytes - freedBytes + CopySpace.WriteReserve <= Facts.Disk.Free;
+
+    /// <summary>The same for the copy that is the only way out. It frees so much of the file that it may take the last of the disk.</summary>
+    public bool FitsLastCopy(long freedBytes = 0) => ShrinksFile(freedBytes) && CopyBytes - freedBytes + CopySpace.LeastReserve <= Facts.Disk.Free;
+
+    /// <summary>True if a defragmentation would give the disk a good part of its reserve, once so many bytes of the database are gone.</summary>
+    public bool ShrinksFile(long freedBytes = 0) => Facts.FileBytes - Facts.FreshFreeBytes - (CopyBytes - freedBytes) > Facts.Disk.Reserve / 4;
 
     /// <summary>True if upkeep is about to free some of a limit.</summary>
     public bool Frees(string name)
@@ -80,7 +83,7 @@ internal sealed class UpkeepDecision
         long gaps = limit.Parts.Gaps;
         string? obstacle = ObstacleOf(FitsCopy());
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsExhausted)
-            return ShrinksFile ? new(Urgency.Blocking, "the disk needs the free pages of the file", obstacle) : null;
+            return ShrinksFile() ? new(Urgency.Blocking, "the disk needs the free pages of the file", obstacle) : null;
         if (limit.Target < limit.Limit)
         {
             bool ends = limit.Excess == 0 && gaps > limit.Limit / 100 && limit.IsRelievedBy(gaps + limit.History);
