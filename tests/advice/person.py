@@ -40,6 +40,10 @@ class Person:
     def remedies(self):
         return json.loads(self.run("tenetctl usage -w json")).get("remedies") or []
 
+    def limit_bytes(self, name):
+        limits = json.loads(self.run("tenetctl usage -w json"))["decision"]["limits"]
+        return next(limit["limit_bytes"] for limit in limits if limit["name"] == name)
+
     def delete_flood(self, deletion="tenetctl del"):
         """Tries a deletion, and does what its errors say."""
         for _ in range(3):

@@ -186,14 +186,14 @@ def small_majority(flood, steps, cluster):
     twice(cluster, [large], DISK, flood, steps, lambda _: Person(cluster, [large]).free_space())
 
 
-def small_leader(flood, cluster):
-    """The flood goes through all members, into the reserve of the small disk."""
+def small_leader(flood, step_bytes, cluster):
+    """The flood goes through all members, into the reserve of the small disk. It is measured out, because it could take the whole reserve before the next tick."""
     small, *large = cluster.members
     mount_small(cluster, [small])
     person = Person(cluster, [small])
     Person(cluster).run(f"tenetctl move-leader {small.status().header.member_id:x}")
-    while small.is_ready():
-        require_accepted(cluster.members, flood, 12)
+    require_accepted(cluster.members, flood, person.limit_bytes("disk") // step_bytes + 1)
+    cluster.wait_until("the member is not ready", lambda: not small.is_ready())
     require_accepted(cluster.members, flood, 12)
     cluster.wait_until("a large member leads", lambda: small.status().leader != small.status().header.member_id)
     assert all(member.is_ready() for member in large)
@@ -293,7 +293,7 @@ story("disk-plain-del", ALL[:2], deleted_at_once, DISK, *LONG_KEYS)
 story("disk-raised", ALL[:2], raised, DISK, keys(10, value_bytes=100 * KIB), 2000)
 story("disk-deletions", ALL[2:], many_deletions, DISK, *LONG_KEYS)
 story("disk-majority", ALL[2:], small_majority, *LARGE_VALUES)
-story("disk-minority", ALL[2:], small_leader, LARGE_VALUES[0])
+story("disk-minority", ALL[2:], small_leader, LARGE_VALUES[0], 100 * KIB)
 story("disk-other-files", SOME, other_files, LARGE_VALUES[0])
 story("disk-root", ALL[:1], blocks_for_root, *LARGE_VALUES)
 story("disk-one-key", ALL, rewritten, DISK._replace(disk_mebibytes=300), history(1, MIB), 400)
