@@ -228,6 +228,10 @@ def history_without_reserve(flood, steps, cluster):
         return not any(member.takes_writes() for member in cluster.members)
     start(cluster, DISK._replace(disk_mebibytes=400))
     require_accepted(cluster.members, flood, steps)
+    # A hash commits the batch, which would not fit into what the other file leaves.
+    cluster.require_bystanders()
+    for member in cluster.members:
+        member.call("Maintenance/Hash", b"")
     cluster.wait_until("writes are refused", is_refused)
     Person(cluster).free_space()
     require_accepted(cluster.members, flood, steps // 10)
