@@ -84,7 +84,13 @@ internal sealed class SystemdService(ServiceAccount account)
 
     public static void NoteChange() => WholeFile.Write(OsFileSystem.Instance, ChangeNote, [], FilePermissions.Shared);
 
-    public static void Start() => Run("systemctl", "start", "--no-block", Unit);
+    /// <summary>systemd refuses a sixth start within ten seconds, which could be that of a rollback. So its count of starts is reset first.</summary>
+    public static void Start()
+    {
+        // Unlike a name, a pattern is no error for a unit that systemd has unloaded.
+        Run("systemctl", "reset-failed", $"{Unit}*");
+        Run("systemctl", "start", "--no-block", Unit);
+    }
 
     public static void Stop()
     {

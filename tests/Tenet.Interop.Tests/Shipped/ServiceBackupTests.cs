@@ -42,6 +42,9 @@ public sealed class ServiceBackupTests(Images images, ITestOutputHelper output)
         Assert.Contains("brings back everything", await site.TypeAsync("n1", $"{Shell} {Keys("n1")} AWS_MAX_ATTEMPTS=2 tenet init {Backup}"));
         Assert.Contains(store.Objects.Keys, static name => name.Contains("/base/", StringComparison.Ordinal));
 
+        // Quick commands reach systemd's limit of five starts in ten seconds. Here, each start would reach it.
+        await site.TypeAsync("standby", @"printf '[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1\n' >/etc/systemd/system/tenet.service.d/starts.conf; systemctl daemon-reload");
+
         // A standby writes no backup, and must still show that it could.
         said = await RollsBackAsync(site, "standby", $"{Shell} {Keys("login")} AWS_SESSION_TOKEN=of-one-hour tenet init {Backup}");
         Assert.All(["expire, so they are not saved", "no credentials"], text => Assert.Contains(text, said));
