@@ -9,6 +9,7 @@ using Tenet.Server.Messages;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.SelfHealing;
 using Tenet.Server.Tests.Support;
+using Tenet.State.Alarms;
 using Tenet.State.Apply;
 
 namespace Tenet.Server.Tests.Upkeep;
@@ -140,18 +141,53 @@ public sealed class ClusterDiskTests
         Assert.True(others[0].Log.Has(Raising) && others[0].Log.Has(Disarmed));
     }
 
-    [Fact]
+    /// <summary>A report may be from any moment of the last heartbeats, so a growth counts from the smallest size in that time.</summary>
+    [Theory]
+    [InlineData(2000)]
+    [InlineData(2250)]
     [Trait("Run", "Long")]
-    public void A_writer_at_the_only_large_disk_does_not_outrun_the_others()
+    public void A_writer_at_the_only_large_disk_does_not_outrun_the_others_also_right_after_a_compaction(int pauseMilliseconds)
     {
         TestCluster cluster = TestCluster.Started(configure: static options => options with { QuotaBackendBytes = 1 << 30 });
         ClusterMemberUnderTest large = cluster.Leader;
         Fill(cluster, 40 << 20, cluster.FollowerOf(large), cluster.FollowerOf(large, 1));
-        string value = new('v', 1 << 20);
-        RefusalException refusal = Assert.Throws<RefusalException>(() => Enumerable.Range(0, 45).Select(number => cluster.Put(large, $"k{number}", value)).ToList());
+        Flood();
+
+        cluster.RunFor(TimeSpan.FromMilliseconds(pauseMilliseconds));
+        DeleteRangeResponse deleted = cluster.Run(large.Running.Kv.DeleteRange(new() { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l") }, cluster.Call));
+        cluster.Run(large.Running.Kv.Compact(new() { Revision = deleted.Header.Revision, Physical = true }, cluster.Call));
         cluster.CommitDatabases();
-        Assert.Equal(EtcdErrors.NoSpace, refusal.Error);
-        Assert.All(cluster.Members, static member => Assert.Null(member.Failure));
+        cluster.RunUntil(() => large.State.Fitness.Disk.Majority > 0);
+        foreach (Alarm alarm in large.Running.Engine.Data.Alarms.All)
+            cluster.Run(large.Running.Maintenance.Alarm(new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, Alarm = AlarmType.Nospace, MemberID = alarm.MemberId }, cluster.Call));
+        Flood();
+
+        void Flood()
+        {
+            string value = new('v', 20_000);
+            RefusalException refusal = Assert.Throws<RefusalException>(() => Enumerable.Range(0, 2400).Select(number => cluster.Put(large, $"k{number}", value)).ToList());
+            cluster.CommitDatabases();
+            Assert.Equal(EtcdErrors.NoSpace, refusal.Error);
+            Assert.All(cluster.Members, static member => Assert.Null(member.Failure));
+            Assert.InRange(large.Running.Engine.Data.Backend.SizeInUse, 10 << 20, 30 << 20);
+        }
+    }
+
+    [Fact]
+    public void A_small_disk_is_measured_often_although_the_first_tick_is_late()
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest small = cluster.FollowerOf(cluster.Leader);
+        Fill(cluster, 40 << 20, small);
+        small.CutPower(small.Disk.Clone());
+        small.Start();
+        long before = small.State.SpareBytes;
+        small.Stalled = ["consensus"];
+        cluster.RunFor(Second / 20);
+        small.Stalled = [];
+        cluster.Put(cluster.Leader, "k", Large);
+        cluster.RunFor(Second / 2);
+        Assert.InRange(small.State.SpareBytes, 1, before - Large.Length / 2);
     }
 
     [Theory]

@@ -12,19 +12,24 @@ internal sealed class SpareSpace(LocalMember member, EngineState state, MemberDa
     /// <summary>The way of a report: to a heartbeat's response, to the leader's next heartbeat, and to the ticks in between.</summary>
     private readonly TimeSpan _reportAgeMax = 4 * member.Options.HeartbeatInterval + ShortInterval;
 
-    private (long Used, TimeSpan At)? _noted;
+    private TimeSpan? _periodEnd;
 
     public bool IsFull => IsFullAt(meter.Disk, data.Backend.Expected.InUse);
 
-    /// <summary>Short where a disk could fill between two looks.</summary>
+    /// <summary>Short where a disk could fill between two looks, and until the first tick has shown whether one could.</summary>
     public TimeSpan NextInterval() =>
-        state.Fitness.Disk is { Voters: > 1 } and ({ Own: < DiskFitness.AmpleBytes } or { Majority: < DiskFitness.AmpleBytes }) ? ShortInterval : Interval;
+        state.Fitness.Disk is { Voters: 0 } or ({ Voters: > 1 } and ({ Own: < DiskFitness.AmpleBytes } or { Majority: < DiskFitness.AmpleBytes })) ? ShortInterval : Interval;
 
     public void Measure()
     {
         (DiskSpace disk, long used) = (meter.Disk, data.Backend.Expected.InUse);
-        if (_noted is not { } noted || member.Now - noted.At >= _reportAgeMax)
-            (meter.EarlierUsedBytes, _noted) = (_noted?.Used ?? used, (used, member.Now));
+        meter.Growth.At(used);
+        if (_periodEnd is not { } end || member.Now >= end)
+        {
+            meter.Growth.BeginPeriod(used);
+            _periodEnd = member.Now + _reportAgeMax;
+        }
+
         state.SpareBytes = IsFullAt(disk, used) ? 0 : Math.Clamp(disk.Limit - used, 1, DiskFitness.AmpleBytes);
     }
 

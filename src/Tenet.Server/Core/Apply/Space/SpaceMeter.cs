@@ -24,7 +24,6 @@ internal sealed class SpaceMeter(LocalMember member, IEngineView state, MemberDa
     private long _settledRevision = long.MinValue;
     private double _falseGaps;
     private long _freshFreeBytes;
-    private long _earlierUsedBytes = long.MaxValue;
 
     /// <summary>As last measured.</summary>
     public DiskSpace Disk
@@ -33,12 +32,7 @@ internal sealed class SpaceMeter(LocalMember member, IEngineView state, MemberDa
         set => _disk = value;
     }
 
-    /// <summary>The bytes in use before the members made their latest reports of spare bytes.</summary>
-    public long EarlierUsedBytes
-    {
-        get => Volatile.Read(ref _earlierUsedBytes);
-        set => Volatile.Write(ref _earlierUsedBytes, value);
-    }
+    public RecentGrowth Growth { get; } = new();
 
     /// <inheritdoc cref="SpaceFacts.DefragmentationFailure"/>
     public string? DefragmentationFailure
@@ -78,7 +72,7 @@ internal sealed class SpaceMeter(LocalMember member, IEngineView state, MemberDa
         }
     }
 
-    public MajoritySpace MajorityAt(long usedBytes) => new(state.Fitness.Disk, Math.Max(0, usedBytes - EarlierUsedBytes));
+    public MajoritySpace MajorityAt(long usedBytes) => new(state.Fitness.Disk, Growth.At(usedBytes));
 
     /// <summary>The compaction at a revision has ended, and is committed.</summary>
     public void OnSettled(long compactRevision) => Volatile.Write(ref _settledRevision, compactRevision);
