@@ -88,7 +88,7 @@ internal sealed class SystemdService(ServiceAccount account)
     public static void Start()
     {
         // Unlike a name, a pattern is no error for a unit that systemd has unloaded.
-        Run("systemctl", "reset-failed", $"{Unit}*");
+        Run("systemctl", "reset-failed", "--all", $"{Unit}*");
         Run("systemctl", "start", "--no-block", Unit);
     }
 
