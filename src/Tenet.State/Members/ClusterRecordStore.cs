@@ -21,9 +21,13 @@ internal sealed class ClusterRecordStore(Backend backend)
     private static readonly byte[] Key = "tenetRecord"u8.ToArray();
 
     private volatile ClusterRecord? _current = Load(backend);
+    private long _droppedChanges;
 
     /// <summary>Null if there is none. Nobody may change the object.</summary>
     public ClusterRecord? Current => _current;
+
+    /// <summary>How many changes of any member were dropped since the start, because another was first.</summary>
+    public long DroppedChanges => Volatile.Read(ref _droppedChanges);
 
     /// <summary>The record never goes back, so a restore of the data brings back neither a retired CA nor a revoked token.</summary>
     public static ClusterRecord? Newer(ClusterRecord? applied, ClusterRecord? copy) => copy?.Revision > (applied?.Revision ?? 0) ? copy : applied;
@@ -43,7 +47,11 @@ internal sealed class ClusterRecordStore(Backend backend)
         if (request.Alarm?.Alarm != Carrier || RecordEntry.Parser.ParseChecked(request.ToByteArray()).Change is not { Record: { } record } change)
             return false;
         if (_current?.Revision > change.BasedOn)
+        {
+            Interlocked.Increment(ref _droppedChanges);
             return false;
+        }
+
         backend.Put(Bucket.Cluster, Key, record.ToByteArray());
         _current = record;
         return true;

@@ -12,8 +12,7 @@ namespace Tenet.Server.Records;
 /// <summary>Reads and changes the cluster's record, both linearizably.</summary>
 internal sealed class RecordChanges(LocalMember member, MemberEnvironment environment, IHealing healing, MemberStore members, MemberRequests requests, FeatureHooks hooks)
 {
-    /// <summary>A change is tried so often, and for a request timeout. A follower's attempts can all lose during one burst of changes at the leader.</summary>
-    private const int AttemptsMin = 20;
+    private const int AttemptsMax = 20;
 
     /// <summary>The record as this member has applied it; null if it has none.</summary>
     public ClusterRecord? Applied => members.Record.Current;
@@ -25,8 +24,7 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
     public async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, Func<ClusterRecord, CancellationToken, Task>? requireKept, CancellationToken cancellation)
     {
         await CatchUpAsync(cancellation);
-        TimeSpan end = member.Now + member.Options.RequestTimeout;
-        for (int attempt = 0; attempt < AttemptsMin || member.Now < end; attempt++)
+        for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
             ClusterRecord? applied = Applied;
             ClusterRecord newest = Newest(applied);

@@ -15,6 +15,7 @@ internal sealed class CertificateIssuer(LocalMember member, MemberData data, CaR
     private const int BatchMax = 64;
 
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly Queue<Order> _waiting = new();
     private bool _isWorking;
@@ -37,16 +38,22 @@ internal sealed class CertificateIssuer(LocalMember member, MemberData data, CaR
 
     private async Task WorkAsync()
     {
+        long dropped = data.Members.Record.DroppedChanges;
         while (NextBatch() is [_, ..] batch)
         {
-            long startedAt = member.Clock.GetTimestamp();
             await RecordAsync(batch);
-
-            // Another member's change may have lost against this one. It needs about as long, and would lose against the next one too.
-            TimeSpan took = member.Clock.GetElapsedTime(startedAt);
-            if (batch.Length > 1 && data.Members.Current.Members.Count > 1)
-                await Task.Delay(took < PauseMax ? took : PauseMax, member.Clock);
+            if (data.Members.Record.DroppedChanges != dropped)
+                await AwaitOtherChangeAsync();
+            dropped = data.Members.Record.DroppedChanges;
         }
+    }
+
+    /// <summary>A change has lost against another. If it takes longer than a batch of this member, it would lose against each further one too.</summary>
+    private async Task AwaitOtherChangeAsync()
+    {
+        (ClusterRecord? last, TimeSpan end) = (data.Members.Record.Current, member.Now + PauseMax);
+        while (ReferenceEquals(last, data.Members.Record.Current) && member.Now < end)
+            await Task.Delay(LookInterval, member.Clock);
     }
 
     private async Task RecordAsync(Order[] batch)
