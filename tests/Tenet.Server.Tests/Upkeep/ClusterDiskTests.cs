@@ -4,7 +4,9 @@ using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.SelfHealing;
@@ -151,26 +153,37 @@ public sealed class ClusterDiskTests
         TestCluster cluster = TestCluster.Started(configure: static options => options with { QuotaBackendBytes = 1 << 30 });
         ClusterMemberUnderTest large = cluster.Leader;
         Fill(cluster, 40 << 20, cluster.FollowerOf(large), cluster.FollowerOf(large, 1));
-        Flood();
+        Flood(cluster, large, 20_000);
 
         cluster.RunFor(TimeSpan.FromMilliseconds(pauseMilliseconds));
-        DeleteRangeResponse deleted = cluster.Run(large.Running.Kv.DeleteRange(new() { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l") }, cluster.Call));
-        cluster.Run(large.Running.Kv.Compact(new() { Revision = deleted.Header.Revision, Physical = true }, cluster.Call));
-        cluster.CommitDatabases();
-        cluster.RunUntil(() => large.State.Fitness.Disk.Majority > 0);
-        foreach (Alarm alarm in large.Running.Engine.Data.Alarms.All)
-            cluster.Run(large.Running.Maintenance.Alarm(new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, Alarm = AlarmType.Nospace, MemberID = alarm.MemberId }, cluster.Call));
-        Flood();
+        DeleteFlood(cluster, large);
+        DisarmWhenSpaceIsBack(cluster, large);
+        Flood(cluster, large, 20_000);
+    }
 
-        void Flood()
+    /// <summary>The file grows into the reserve while large values are removed, so their free pages do not end the alarm.</summary>
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_flood_of_large_values_does_not_outrun_the_others_and_the_advised_defragmentation_ends_it()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => options with { QuotaBackendBytes = 1 << 30 });
+        ClusterMemberUnderTest large = cluster.Leader;
+        ClusterMemberUnderTest[] small = [cluster.FollowerOf(large), cluster.FollowerOf(large, 1)];
+        Fill(cluster, 40 << 20, small);
+        Flood(cluster, large, 1 << 20);
+
+        cluster.RunFor(2 * Second);
+        DeleteFlood(cluster, large);
+        cluster.RunFor(4 * Second);
+        foreach (ClusterMemberUnderTest member in small)
         {
-            string value = new('v', 20_000);
-            RefusalException refusal = Assert.Throws<RefusalException>(() => Enumerable.Range(0, 2400).Select(number => cluster.Put(large, $"k{number}", value)).ToList());
-            cluster.CommitDatabases();
-            Assert.Equal(EtcdErrors.NoSpace, refusal.Error);
-            Assert.All(cluster.Members, static member => Assert.Null(member.Failure));
-            Assert.InRange(large.Running.Engine.Data.Backend.SizeInUse, 10 << 20, 30 << 20);
+            UpkeepDecision decision = member.Running.Engine.Space.Decide();
+            Assert.Equal(SpaceSteps.Defragment, new LimitAdvice(decision, decision.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage().Steps[0]);
+            cluster.Run(member.Running.Maintenance.Defragment(new(), cluster.Call));
         }
+
+        DisarmWhenSpaceIsBack(cluster, large);
+        Flood(cluster, large, 1 << 20);
     }
 
     [Fact]
@@ -249,6 +262,30 @@ public sealed class ClusterDiskTests
         foreach (ClusterMemberUnderTest member in members)
             (member.Disk.CapacityBytes, member.Disk.ForeignBytes) = (member.Disk.OccupiedBytes + leftBytes, 1_500_000_000);
         cluster.RunFor(4 * Second);
+    }
+
+    private static void Flood(TestCluster cluster, ClusterMemberUnderTest member, int valueBytes)
+    {
+        string value = new('v', valueBytes);
+        RefusalException refusal = Assert.Throws<RefusalException>(() => Enumerable.Range(0, 48_000_000 / valueBytes).Select(number => cluster.Put(member, $"k{number}", value)).ToList());
+        cluster.CommitDatabases();
+        Assert.Equal(EtcdErrors.NoSpace, refusal.Error);
+        Assert.All(cluster.Members, static each => Assert.Null(each.Failure));
+        Assert.InRange(member.Running.Engine.Data.Backend.SizeInUse, 10 << 20, 30 << 20);
+    }
+
+    private static void DeleteFlood(TestCluster cluster, ClusterMemberUnderTest member)
+    {
+        DeleteRangeResponse deleted = cluster.Run(member.Running.Kv.DeleteRange(new() { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l") }, cluster.Call));
+        cluster.Run(member.Running.Kv.Compact(new() { Revision = deleted.Header.Revision, Physical = true }, cluster.Call));
+        cluster.CommitDatabases();
+    }
+
+    private static void DisarmWhenSpaceIsBack(TestCluster cluster, ClusterMemberUnderTest member)
+    {
+        cluster.RunUntil(() => member.State.Fitness.Disk.Majority > 0);
+        foreach (Alarm alarm in member.Running.Engine.Data.Alarms.All)
+            cluster.Run(member.Running.Maintenance.Alarm(new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, Alarm = AlarmType.Nospace, MemberID = alarm.MemberId }, cluster.Call));
     }
 
     private static void Free(TestCluster cluster, ClusterMemberUnderTest[] members)
