@@ -25,6 +25,7 @@ tool client-suites ~/.cache/tenet-client-suites/{go/usr/bin/go,python,package-lo
 tool spin          /usr/bin/{spin,gcc}
 tool faketime      /usr/share/doc/libfaketime
 tool s3            ~/.cache/tenet-s3/bin/weed
+tool azurite       ~/.cache/tenet-azurite/node_modules/azurite/package.json
 tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
 tool dns           /usr/sbin/dnsmasq
 tool firewall      /usr/sbin/{nft,mkfs.ext4}
@@ -86,7 +87,7 @@ long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='ben
 long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
 long credentials     240s  project=Interop needs='native etcd' tests='.Setup.CredentialTests. .Setup.SecretTests.' reads='docs/operations/credentials.md eng/get-released.sh'
 long many-users      300s  project=Interop needs=native tests=.Setup.ManyUsersTests. reads=eng/get-released.sh
-long lost-clusters   240s  project=Interop needs='native etcd s3 faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
+long lost-clusters   240s  project=Interop needs='native etcd s3 azurite faketime' tests='.LostClusterTests. .Setup.CopyTests.' reads=eng/get-released.sh
 long refusals        150s  project=Interop needs=native tests=.Setup.RefusalTests.
 long two-sites       150s  project=Interop needs=native tests='.TwoSitesTests. .StandbyFromFlagsTests.' reads=docs/operations/sites.md
 long lagging-standby 150s  project=Interop needs=native tests=.LaggingStandbyTests. reads=docs/operations/sites.md
@@ -111,6 +112,8 @@ long salvage         150s  project=Utl tests=.Salvage.
 long undo-model      300s  project=Ctl tests=.TimelineModelTests.
 long undo-cluster    120s  project=Ctl tests=.ClusterModelTests.
 long backups          80s  project=Interop needs='native etcd s3' tests='.Offline. .AwsSettingsTests.' reads=tests/Tenet.Utl.Tests/Archives
+long stores           60s  project=Utl needs='s3 azurite' tests='.RealStoreTests. .AzuriteTests.'
+long azure            90s  project=Interop needs='native azurite' tests=.AzureArchiveTests.
 long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
 
 area client
@@ -167,7 +170,7 @@ long service-backup  200s  project=Interop needs="$images" tests=.ServiceBackupT
 long ipv6-machines   160s  project=Interop needs="$images dns" tests=.Ipv6MachineTests. reads="$release README.md docs/operations/production.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.
-long chart           900s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \
+long chart           900s  command=tests/chart/run.sh needs='native etcd azurite release-tools image-tools node' alone=yes \
   reads='tests/chart packaging/helm packaging/docker eng/get-released.sh docs/operations/kubernetes.md docs/bitnami.md'
 long chart-ipv6      450s  command='env NODE_IPV6=yes NODE_INTERMEDIATE_CA=yes tests/chart/run.sh update-helm five' needs='native etcd release-tools image-tools node' alone=yes \
   reads='tests/chart packaging/helm packaging/docker docs/operations/kubernetes.md'

@@ -1,39 +1,15 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Xml;
 using Amazon.Runtime;
 using Amazon.S3;
-using Tenet.Foundation.Net;
+using static Tenet.Archive.WebFailures;
 
 namespace Tenet.Archive;
-
-/// <summary>Whether another attempt may help.</summary>
-internal enum FailureKind
-{
-    /// <summary>It would fail the same way.</summary>
-    Lasting,
-
-    /// <summary>Nothing has moved for the time limit.</summary>
-    Silent,
-
-    /// <summary>The connection was refused or lost, or the request or its answer was spoilt on the way.</summary>
-    Broken,
-
-    /// <summary>The store asks to come back later.</summary>
-    Busy,
-}
-
-/// <summary>The store has reported success, but its answer lacks what the request was for.</summary>
-internal sealed class SpoiltAnswerException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>Finds the cause in an exception of the SDK, and says what to do about it.</summary>
 internal static class S3Failures
 {
-    private const int MessageCharsMax = 600;
-
-    private static string ProxyAdvice => WebProxies.OfProcess.IsEmpty ? "" : ". A web proxy is set: check its URL and password, or add the store to NO_PROXY";
-
     public static FailureKind KindOf(Exception failure)
     {
         if (Find<AuthenticationException>(failure) is not null)
@@ -49,16 +25,11 @@ internal static class S3Failures
                 { ErrorCode: "SlowDown" or "Throttling" or "InternalError" or "OperationAborted" } => FailureKind.Busy,
 
                 // An error can follow a status of 200, which was sent before the work was done.
-                _ => (int)refusal.StatusCode is 200 or 408 or 429 or 500 or 502 or 503 or 504 ? FailureKind.Busy : FailureKind.Lasting,
+                _ => refusal.StatusCode == HttpStatusCode.OK ? FailureKind.Busy : KindOfStatus(refusal.StatusCode),
             };
         }
 
-        if (Find<TimeoutException>(failure) is not null)
-            return FailureKind.Silent;
-        return Find<HttpRequestException>(failure) is not null || Find<SocketException>(failure) is not null
-            || Find<IOException>(failure) is not (null or FileNotFoundException or DirectoryNotFoundException)
-            ? FailureKind.Broken
-            : FailureKind.Lasting;
+        return KindOfTransport(failure);
     }
 
     /// <summary>True if the store has refused temporary credentials as too old. Their source may have new ones.</summary>
@@ -69,11 +40,7 @@ internal static class S3Failures
         if (Find<CredentialsException>(failure) is { } credentials)
             return $"no credentials: {credentials.Message}{(credentials.InnerException is { } cause ? $": {Describe(cause)}" : "")}";
         if (Find<AuthenticationException>(failure) is { } tls)
-        {
-            return $"TLS failed: {Innermost(tls)}. The endpoint must speak TLS and have a certificate for its name; "
-                + "if a private authority has signed that, name the authority's file in AWS_CA_BUNDLE";
-        }
-
+            return DescribeTls(tls, "AWS_CA_BUNDLE");
         if (IsSpoilt(failure))
             return $"the server's answer is spoilt: {Find<SpoiltAnswerException>(failure)?.Message ?? "it is not the XML of S3"}. Check the endpoint, and any proxy before it";
         if (Refusal(failure) is { } refusal)
@@ -85,13 +52,7 @@ internal static class S3Failures
             return $"the server answers {(int)refusal.StatusCode} {refusal.ErrorCode}{(quotes ? "" : $": {Line(refusal.Message)}")}{Advice(refusal)}";
         }
 
-        if (Find<TimeoutException>(failure) is { } silent)
-            return $"{Line(silent.Message)}. Check the server and the network{ProxyAdvice}";
-        if (Find<HttpRequestException>(failure) is { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } unreachable)
-            return $"no connection: {Line(unreachable.Message)}. Check the endpoint or the region, and that the server runs{ProxyAdvice}";
-        if (Find<HttpRequestException>(failure) is { HttpRequestError: HttpRequestError.ProxyTunnelError } tunnel)
-            return $"the web proxy opens no tunnel ({tunnel.StatusCode?.ToString() ?? Innermost(tunnel)}){ProxyAdvice}";
-        return KindOf(failure) == FailureKind.Broken ? $"the connection failed: {Innermost(failure)}" : Innermost(failure);
+        return DescribeTransport(failure, "the endpoint or the region");
     }
 
     private static string Advice(AmazonServiceException refusal) => refusal switch
@@ -104,7 +65,7 @@ internal static class S3Failures
         { ErrorCode: "InvalidObjectState" } => ". Bring the object back to a storage class that can be read",
         AmazonS3Exception { ErrorCode: "AccessDenied" } => ". An archive needs s3:ListBucket and s3:GetObject, and its writer s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload",
         { ErrorCode: "AccessDenied" or "InvalidIdentityToken" } => ". Check whom the role trusts",
-        _ => KindOf(refusal) == FailureKind.Busy ? ". The server is busy or failing: try again later" : "",
+        _ => KindOf(refusal) == FailureKind.Busy ? BusyAdvice : "",
     };
 
     /// <summary>True for an answer that cannot be read, unless its status is a refusal. The status then says more than the body.</summary>
@@ -116,17 +77,4 @@ internal static class S3Failures
     }
 
     private static AmazonServiceException? Refusal(Exception failure) => Find<AmazonServiceException>(failure) is { StatusCode: not default(HttpStatusCode) } found ? found : null;
-
-    private static T? Find<T>(Exception? failure)
-        where T : Exception => failure is null ? null : failure as T ?? Find<T>(failure.InnerException);
-
-    private static string Innermost(Exception failure) => Line(failure.GetBaseException().Message);
-
-    private static string Line(string message)
-    {
-        string line = string.Join(' ', message.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).TrimEnd('.');
-
-        // Cut between words: a part of a secret would not be recognized and hidden.
-        return line.Length <= MessageCharsMax ? line : line[..Math.Max(0, line.LastIndexOf(' ', MessageCharsMax))] + " …";
-    }
 }

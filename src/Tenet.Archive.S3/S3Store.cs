@@ -2,6 +2,7 @@ using Amazon.Runtime;
 using Amazon.Runtime.Credentials;
 using Amazon.Runtime.Internal;
 using Amazon.S3;
+using Amazon.S3.Model;
 using Tenet.Foundation.Certificates;
 
 namespace Tenet.Archive;
@@ -25,11 +26,11 @@ public sealed class S3Store : IArchiveStore, IDisposable
     /// <param name="endpoint">The address of a store that is not Amazon's; null for Amazon's.</param>
     /// <exception cref="IOException">The settings of the SDK are incomplete, or OpenSSL is missing.</exception>
     public S3Store(string bucket, string prefix, Uri? endpoint = null)
-        : this(bucket, prefix, endpoint, new S3Limits(), static () => DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync(), tokenEndpoint: null)
+        : this(bucket, prefix, endpoint, new StoreLimits(), static () => DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync(), tokenEndpoint: null)
     {
     }
 
-    internal S3Store(string bucket, string prefix, Uri? endpoint, S3Limits limits, Func<Task<AWSCredentials>> findCredentials, Uri? tokenEndpoint)
+    internal S3Store(string bucket, string prefix, Uri? endpoint, StoreLimits limits, Func<Task<AWSCredentials>> findCredentials, Uri? tokenEndpoint)
     {
         ArgumentException.ThrowIfNullOrEmpty(bucket);
         ArgumentNullException.ThrowIfNull(prefix);
@@ -68,47 +69,19 @@ public sealed class S3Store : IArchiveStore, IDisposable
     /// <inheritdoc/>
     public IReadOnlyList<string> List(string prefix, CancellationToken cancellation)
     {
-        List<string> names = [];
-        HashSet<string> tokens = [];
-        string? next = null;
-        do
-        {
-            string? from = next;
-            ListingPage page = _calls.Run($"list {Place}{prefix}", end => ListingPage.ReadAsync(_client, _bucket, _prefix + prefix, from, end), cancellation);
-            names.AddRange(page.Keys.Select(key => key[_prefix.Length..]));
-            next = page.Next;
-            if (next is not null && !tokens.Add(next))
-                throw new IOException($"cannot list {Place}{prefix}: the server sends the same page again. It must support ListObjectsV2");
-        }
-        while (next is not null);
-
-        names.Sort(StringComparer.Ordinal);
-        return names;
+        ListObjectsV2Request Request(string? from) => new() { BucketName = _bucket, Prefix = _prefix + prefix, ContinuationToken = from, MaxKeys = _calls.Limits.PageNames };
+        return _calls.List(Place, _prefix, prefix, (from, end) => S3Listing.ReadAsync(_client, Request(from), end), cancellation);
     }
 
     /// <inheritdoc/>
-    public Stream Read(string name, CancellationToken cancellation)
-    {
-        ResumedObject source = new(_client, _calls, _bucket, _prefix + name, cancellation);
-        source.Open();
-        return source;
-    }
+    public Stream Read(string name, CancellationToken cancellation) => S3Download.Open(_client, _calls, _bucket, _prefix + name, cancellation);
 
     /// <inheritdoc/>
     public void Write(string name, Action<Stream> content, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(content);
-        using PartedObject target = new(_client, _calls, _bucket, _prefix + name, cancellation);
-        try
-        {
-            content(target);
-            target.Complete();
-        }
-        catch
-        {
-            target.Abort();
-            throw;
-        }
+        using S3Upload upload = new(_client, _calls, _bucket, _prefix + name, cancellation);
+        upload.Send(content);
     }
 
     /// <inheritdoc/>

@@ -36,17 +36,7 @@ internal sealed class StoreCredentials(Func<Task<AWSCredentials>> find, TokenSer
     public void Forget() => (_source?.Used as RefreshingAWSCredentials)?.ClearCredentials();
 
     /// <summary>Takes the secrets out of a message: a server may quote a request in its refusal.</summary>
-    public string Hide(string message)
-    {
-        foreach (string? secret in (ReadOnlySpan<string?>)[_last?.SecretKey, _last?.Token, tokens.LastIdentityToken])
-        {
-            // A made-up secret of a few letters would blot out parts of words.
-            if (secret is { Length: >= 8 })
-                message = message.Replace(secret, "***", StringComparison.Ordinal);
-        }
-
-        return message;
-    }
+    public string Hide(string message) => WebFailures.Hide(message, _last?.SecretKey, _last?.Token, tokens.LastIdentityToken);
 
     private static bool UsesSso(AWSCredentials? found) => found is SSOAWSCredentials || (found is AssumeRoleAWSCredentials role && UsesSso(role.SourceCredentials));
 
@@ -79,6 +69,3 @@ internal sealed class StoreCredentials(Func<Task<AWSCredentials>> find, TokenSer
 
     private sealed record Source(AWSCredentials Found, AWSCredentials Used);
 }
-
-/// <summary>A request could not be signed.</summary>
-internal sealed class CredentialsException(string message, Exception? cause) : Exception(message, cause);

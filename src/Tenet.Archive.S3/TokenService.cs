@@ -9,9 +9,9 @@ namespace Tenet.Archive;
 /// <param name="connections">The connections of the store.</param>
 /// <param name="limits">Its time limits.</param>
 /// <param name="endpoint">The address of the service; null for what the SDK's settings say, such as <c>AWS_ENDPOINT_URL_STS</c>.</param>
-internal sealed class TokenService(S3Connections connections, S3Limits limits, Uri? endpoint)
+internal sealed class TokenService(S3Connections connections, StoreLimits limits, Uri? endpoint)
 {
-    public S3Limits Limits => limits;
+    public StoreLimits Limits => limits;
 
     /// <summary>The web identity that was sent last, to keep it out of messages.</summary>
     public string? LastIdentityToken { get; private set; }

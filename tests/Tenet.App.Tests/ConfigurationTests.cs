@@ -210,7 +210,7 @@ public sealed class ConfigurationTests
     public void An_address_that_is_no_archive_is_refused_without_its_secrets(string url)
     {
         string problem = Assert.Throws<FlagsRefusedException>(() => Configuration.Options(FlagParserTests.Parsed("--backup-url", url))).Message;
-        Assert.Contains("use file:///DIRECTORY or s3://BUCKET/PREFIX", problem);
+        Assert.Contains("use file:///DIRECTORY, s3://BUCKET/PREFIX or azblob://CONTAINER/PREFIX", problem);
         Assert.DoesNotContain("secret", problem);
     }
 

@@ -1,5 +1,5 @@
 using Tenet.App.Kubernetes;
-using Tenet.TestSupport.S3;
+using Tenet.TestSupport.Stores;
 
 namespace Tenet.App.Tests;
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Tenet.Client;
 using Tenet.Hosting.Services;
 using Tenet.Server;
+using Tenet.TestSupport.Stores;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting.Tests;
@@ -196,6 +197,20 @@ public sealed class ServerSectionTests
         }
 
         Assert.Contains("audited", await File.ReadAllTextAsync(scratch["audit.log"]));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_archive_in_Azure_needs_no_further_package(bool isInCode)
+    {
+        using TemporaryDirectory scratch = new();
+        using FakeAzure store = new();
+        Environment.SetEnvironmentVariable("AZURE_STORAGE_CONNECTION_STRING", $"AccountKey={Azurite.Key}");
+        string url = $"azblob://backups/one?account=tenet&endpoint={store.Url}";
+        TenetOptions options = Read($"'DataDir': '{scratch["data"]}', 'ListenClientUrls': [], 'BackupInterval': '200ms', 'BackupUrl': '{(isInCode ? "" : url)}'");
+        await using TenetMember member = await TenetMember.StartAsync(isInCode ? options with { Archive = TenetArchive.Open(url) } : options);
+        await Eventually.TrueAsync("a restore from the archive has worked", () => store.Blobs.Keys.Any(static name => name.Contains("/proof/", StringComparison.Ordinal)));
     }
 
     [Fact]

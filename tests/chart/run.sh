@@ -19,7 +19,7 @@ fi
 export RESULTS=$2
 shift 2
 # The longest come first. The two of a kind are apart, because they need the processor at the same moments.
-(($# > 0)) || set -- loss-helm upgrade-helm update-helm size-helm volumes earlier-helm restore-helm loss-apply upgrade-apply update-apply size-apply restore-apply earlier-apply snapshot five salvage single authority dependency
+(($# > 0)) || set -- loss-helm upgrade-helm update-helm size-helm volumes earlier-helm restore-helm loss-apply upgrade-apply update-apply size-apply restore-apply earlier-apply snapshot five azure salvage single authority dependency
 : >"$RESULTS/summary"
 for image in "$NODE"/../images/*.tar; do ctr --namespace k8s.io images import "$image" >/dev/null; done
 

@@ -9,11 +9,12 @@ namespace Tenet.App.Setup;
 /// <summary>Finds a wrong address, mount or owner of the archive before anything is changed. Whether the service can write there, only it can say.</summary>
 internal static class ArchiveAccess
 {
-    /// <summary>Leaves nothing in the archive. So a bucket that forbids deletions is not written.</summary>
+    /// <summary>A bucket that forbids all deletions is not written. An immutable container shows only at a real object that it is one, and keeps that.</summary>
     public static ArchiveFacts Examine(IArchiveStore store, Timelines seen, CancellationToken cancellation)
     {
-        bool allowsDeletions = AllowsDeletions(store, cancellation);
-        return new((seen.Newest() ?? (seen.All is [.., var last] ? last : null))?.Cluster, allowsDeletions, allowsDeletions ? WriteFailure(store, cancellation) : null);
+        bool mayDelete = store is DirectoryStore || WrittenPaths.Try(() => store.Delete(NewProbe(), cancellation));
+        (bool hasDeleted, string? failure) = mayDelete ? Probe(store, cancellation) : (false, null);
+        return new((seen.Newest() ?? (seen.All is [.., var last] ? last : null))?.Cluster, AllowsDeletions: hasDeleted || failure is not null, failure);
     }
 
     /// <summary>Checks that a machine can write to its archive, if it has one.</summary>
@@ -33,43 +34,47 @@ internal static class ArchiveAccess
             throw new Refusal.NeedsEmptyArchive(other.Cluster).ToException();
         if (isNew)
             await archive.ReserveAsync(cluster, _ => takesArchive, cancellation);
-        else if (WriteFailure(store, cancellation) is { } failure)
+        else if (Probe(store, cancellation).Failure is { } failure)
             throw new Refusal.ArchiveUnusable(failure).ToException();
         return isNew ? () => archive.Release(holder => holder == HexId.Text(cluster)) : null;
     }
 
-    public static string Explain(IArchiveStore store, Exception failure) => $"{failure.Message.TrimEnd('.')}. " + (store is DirectoryStore
-        ? "The member's user must own it, with the same user ID on all machines"
-        : "Give the machine a role, or this command the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION");
-
-    private static bool AllowsDeletions(IArchiveStore store, CancellationToken cancellation) =>
-        store is DirectoryStore || WrittenPaths.Try(() => store.Delete($"probe-{Guid.NewGuid():n}", cancellation));
-
-    private static string? WriteFailure(IArchiveStore store, CancellationToken cancellation)
+    public static string Explain(IArchiveStore store, Exception failure) => failure.Message.TrimEnd('.') + store switch
     {
-        string probe = $"probe-{Guid.NewGuid():n}";
+        DirectoryStore => ". The member's user must own it, with the same user ID on all machines",
+        S3Store => ". Give the machine a role, or this command the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION",
+
+        // Azure's store has said what to do.
+        _ => "",
+    };
+
+    public static void ProbeDirectory(string directory)
+    {
+        string probe = Path.Combine(directory, $"{NewProbe()}.writing");
+        OsFileSystem.Instance.Open(probe, FileOpenMode.CreateNew, FileAccess.ReadWrite).Dispose();
+        OsFileSystem.Instance.DeleteFile(probe);
+    }
+
+    private static string NewProbe() => $"probe-{Guid.NewGuid():n}";
+
+    /// <summary>Writes an object, and deletes it if it may.</summary>
+    private static (bool HasDeleted, string? Failure) Probe(IArchiveStore store, CancellationToken cancellation)
+    {
+        string probe = NewProbe();
         try
         {
             if (store is DirectoryStore)
             {
                 ProbeDirectory(store.Place);
-                return null;
+                return (true, null);
             }
 
             store.Write(probe, static content => content.Write("Tenet can write here.\n"u8), cancellation);
-            WrittenPaths.Try(() => store.Delete(probe, CancellationToken.None));
-            return null;
+            return (WrittenPaths.Try(() => store.Delete(probe, CancellationToken.None)), null);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return Explain(store, failure);
+            return (false, Explain(store, failure));
         }
-    }
-
-    public static void ProbeDirectory(string directory)
-    {
-        string probe = Path.Combine(directory, $"probe-{Guid.NewGuid():n}.writing");
-        OsFileSystem.Instance.Open(probe, FileOpenMode.CreateNew, FileAccess.ReadWrite).Dispose();
-        OsFileSystem.Instance.DeleteFile(probe);
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Tenet.App.Machines;
+using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Server;
 
@@ -38,8 +39,10 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         MemberOptions member = installation.Member;
         if (!OwnAddress.IsOwn(EtcdUrl.Parse(member.AdvertisePeerUrls[0]).Host))
             Warn($"warning: {member.AdvertisePeerUrls[0]} is no address of this machine. Unless NAT leads it here, nobody will reach this member");
-        if (installation is { Service: not null, UsesS3: true } && ServiceVariables.HasSession)
+        if (installation is { Service: not null, Machine.Options.Archive: S3Store } && ServiceVariables.HasSession)
             Warn("warning: the credentials with AWS_SESSION_TOKEN expire, so they are not saved. The service needs a role of the machine, or keys that last");
+        if (installation.Machine.Options.Archive is AzureStore && new AzureVariables(Environment.GetEnvironmentVariable).SasExpiry is { } expiry)
+            Warn($"warning: the SAS expires at {expiry.UtcDateTime:s}Z, and the backup stops then. Run 'tenet init' with a new one before, or use a managed identity");
         string settings = $"Its settings are in {installation.ConfigurationPath}.";
         if (flags.Directory != MachineLayout.SystemDirectory)
             settings += $" For tenetctl, set {MachineLayout.Variable} to {flags.Directory}.";

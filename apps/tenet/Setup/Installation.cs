@@ -64,7 +64,7 @@ internal sealed class Installation : IDisposable
     /// <summary>What this command changes on a machine that was set up, a line each.</summary>
     public IEnumerable<string> Changes => _draft.Changes.Values.Concat(_serviceChanges);
 
-    public bool UsesS3 => Machine.Options.Archive is not (null or DirectoryStore);
+    public bool UsesObjectStore => Machine.Options.Archive is not (null or DirectoryStore);
 
     /// <summary>Takes back the reservation that this command has made for a machine that was set up; null if it has made none.</summary>
     public Action? ReleaseArchive { get; private set; }
@@ -82,7 +82,7 @@ internal sealed class Installation : IDisposable
 
     private bool HasOtherPaths => Service is not null && !SystemdService.IsConfigured(ConfigurationPath, Paths);
 
-    private bool HasNewVariables => Service is not null && ServiceVariables.Changed(UsesS3).Length > 0;
+    private bool HasNewVariables => Service is not null && ServiceVariables.Changed(UsesObjectStore).Length > 0;
 
     /// <summary>Drafts the configuration: the stored one with the command's flags, or a new one.</summary>
     /// <param name="findHost">Finds this machine's address.</param>
@@ -379,9 +379,9 @@ internal sealed class Installation : IDisposable
             ServiceChange.Close();
         if (IsConfigured)
             SystemdService.NoteChange();
-        if (ServiceVariables.Changed(UsesS3) is not [_, ..] changed)
+        if (ServiceVariables.Changed(UsesObjectStore) is not [_, ..] changed)
             return;
-        ServiceVariables.Save(UsesS3);
+        ServiceVariables.Save(UsesObjectStore);
         _serviceChanges.Add($"{string.Join(", ", changed)} in {ServiceVariables.FilePath}");
     }
 

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Text;
 using System.Text.RegularExpressions;
 using Tenet.App.Checking;
+using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Net;
@@ -10,7 +11,7 @@ using Tenet.Foundation.Processes;
 namespace Tenet.App.Setup;
 
 /// <summary>
-/// The variables with which the service reaches S3: credentials, web proxies and CAs. Those of the command rank above the saved ones, and an empty one
+/// The variables with which the service reaches S3 or Azure: credentials, web proxies and CAs. Those of the command rank above the saved ones, and an empty one
 /// drops the saved one. Members never reach each other through a proxy, whatever is saved here.
 /// </summary>
 internal static partial class ServiceVariables
@@ -35,7 +36,7 @@ internal static partial class ServiceVariables
 
     public static IEnumerable<string> FileNames => CaCopies.Values.Prepend(FileName);
 
-    /// <summary>Follows only the command's own proxy variables. The saved ones are for S3, and may not lead to other machines.</summary>
+    /// <summary>Follows only the command's own proxy variables. The saved ones are for the archive, and may not lead to other machines.</summary>
     public static Outgoing OfCommand => new(new WebProxies(Given.GetValueOrDefault));
 
     /// <summary>True if the command's credentials expire. They serve the command, and are not saved.</summary>
@@ -53,7 +54,7 @@ internal static partial class ServiceVariables
             Certificates[name] = string.Concat(Certificate().Matches(File.ReadAllText(Given[name])).Select(static found => found.Value + "\n"));
         foreach (string name in Given.Keys.Where(static name => Given[name] == ""))
             Set(name, null);
-        foreach ((string name, string value) in Wanted(usesS3: true).Where(static variable => !HasSession || !OfLogin.Contains(variable.Key)))
+        foreach ((string name, string value) in Wanted(usesObjectStore: true).Where(static variable => !HasSession || !OfLogin.Contains(variable.Key)))
         {
             // Steps that run as the member's user need a copy too, and nothing is written beside the settings before the checks have passed.
             Set(name, Certificates.TryGetValue(name, out string? text) ? WriteCopy($"/run/tenet.{CaCopies[name]}", text) : value);
@@ -61,35 +62,39 @@ internal static partial class ServiceVariables
     }
 
     /// <summary>The names of those that <see cref="Save"/> would change.</summary>
-    public static string[] Changed(bool usesS3)
+    public static string[] Changed(bool usesObjectStore)
     {
-        (Dictionary<string, string> saved, Dictionary<string, string> wanted) = (Saved, Wanted(usesS3));
-        IEnumerable<string> renewed = Certificates.Where(copy => usesS3 && TextOf(CopyOf(copy.Key)) != copy.Value).Select(static copy => copy.Key);
+        (Dictionary<string, string> saved, Dictionary<string, string> wanted) = (Saved, Wanted(usesObjectStore));
+        IEnumerable<string> renewed = Certificates.Where(copy => usesObjectStore && TextOf(CopyOf(copy.Key)) != copy.Value).Select(static copy => copy.Key);
         return [.. wanted.Except(saved).Concat(saved.Except(wanted)).Select(static variable => variable.Key).Union(renewed).Order(StringComparer.Ordinal)];
     }
 
-    /// <param name="usesS3">False for a member without an archive there, for which variables are only dropped.</param>
-    public static void Save(bool usesS3)
+    /// <param name="usesObjectStore">False for a member without an archive there, for which variables are only dropped.</param>
+    public static void Save(bool usesObjectStore)
     {
-        foreach ((string name, string text) in Certificates.Where(_ => usesS3))
+        foreach ((string name, string text) in Certificates.Where(_ => usesObjectStore))
             WriteCopy(CopyOf(name), text);
-        string lines = string.Concat(Wanted(usesS3).Select(static variable => $"{variable.Key}={SystemdService.Quoted(variable.Value)}\n"));
+        string lines = string.Concat(Wanted(usesObjectStore).Select(static variable => $"{variable.Key}={SystemdService.Quoted(variable.Value)}\n"));
         WholeFile.Write(OsFileSystem.Instance, FilePath, Encoding.UTF8.GetBytes(lines));
         foreach (string unused in CaCopies.Keys.Select(CopyOf).Except(Saved.Values))
             File.Delete(unused);
     }
 
-    private static Dictionary<string, string> Wanted(bool usesS3)
+    private static Dictionary<string, string> Wanted(bool usesObjectStore)
     {
         Dictionary<string, string> wanted = Saved;
         foreach ((string name, string value) in Given.Where(static given => !HasSession || !OfLogin.Contains(given.Key)))
         {
             // An earlier release may have saved a session's token, which belongs to its key.
-            if (name == KeyId && usesS3 && value != wanted.GetValueOrDefault(KeyId))
+            if (name == KeyId && usesObjectStore && value != wanted.GetValueOrDefault(KeyId))
                 Array.ForEach(OfSession, token => wanted.Remove(token));
+
+            // A saved credential of another kind could rank above the new one.
+            if (AzureVariables.Credentials.Contains(name) && usesObjectStore && value != "")
+                AzureVariables.Credentials.Except(Given.Keys).ToList().ForEach(other => wanted.Remove(other));
             if (value == "")
                 wanted.Remove(name);
-            else if (usesS3)
+            else if (usesObjectStore)
                 wanted[name] = Certificates.ContainsKey(name) ? CopyOf(name) : value;
         }
 
@@ -102,8 +107,10 @@ internal static partial class ServiceVariables
         Dictionary<string, string> all = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(static one => (string)one.Key, static one => (string?)one.Value ?? "");
         foreach (string name in Proxies.Where(name => all.GetValueOrDefault(name, "") == "" && all.ContainsKey(name.ToLowerInvariant())))
             all[name] = all[name.ToLowerInvariant()];
-        return all.Where(static one => one.Key.StartsWith("AWS_", StringComparison.Ordinal) || one.Key is "SSL_CERT_FILE" or "SSL_CERT_DIR" || Proxies.Contains(one.Key)).ToDictionary();
+        return all.Where(static one => IsOfStore(one.Key) || one.Key is "SSL_CERT_FILE" or "SSL_CERT_DIR" || Proxies.Contains(one.Key)).ToDictionary();
     }
+
+    private static bool IsOfStore(string name) => name.StartsWith("AWS_", StringComparison.Ordinal) || AzureVariables.All.Contains(name);
 
     /// <summary>A file that the service can read is used where it is, so its renewal counts.</summary>
     private static bool NeedsCopy(string path)

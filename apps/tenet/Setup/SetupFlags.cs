@@ -17,7 +17,7 @@ internal sealed class SetupFlags
     {
         ["name"] = "name of the member (default: the host name, with a suffix if another machine has it)",
         ["data-dir"] = "data directory (default: /var/lib/tenet, or data in another --dir)",
-        ["backup-url"] = "address of the continuous backup: file:///DIRECTORY or s3://BUCKET/PREFIX",
+        ["backup-url"] = $"address of the continuous backup: {Archive.ArchiveAddress.Forms}",
         ["pki-extra-names"] = "more DNS names and IP addresses at which clients reach the members, comma-separated",
     };
 

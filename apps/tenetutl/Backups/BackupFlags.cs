@@ -15,7 +15,7 @@ internal sealed class BackupFlags(Command group, IFileSystem files, Flag<string>
 {
     public const string MomentHelp = "Point, revision or time, such as 2026-12-24T18:00:00Z, or 10m for ten minutes ago; the latest state if not given";
 
-    private readonly Flag<string> _url = group.PersistentFlags.Text("backup-url", "", "Address of the archive: file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT");
+    private readonly Flag<string> _url = group.PersistentFlags.Text("backup-url", "", $"Address of the archive: {ArchiveAddress.Forms}. Another server takes endpoint=URL in the query");
     private readonly Flag<string> _keyFile = group.PersistentFlags.Text("backup-key-file", "", "File with the keys of an encrypted archive, as the members have it");
     private readonly Flag<string> _cluster = group.PersistentFlags.Text("cluster", "", "ID of the cluster whose timeline is read; found by the moment if not given");
 

@@ -28,10 +28,11 @@ storage:
 archive:
   enabled: true
   # s3://BUCKET/PREFIX, with ?endpoint=https://HOST:PORT for another store than Amazon's.
+  # In Azure: azblob://CONTAINER/PREFIX?account=NAME.
   url: ""
-  # A Secret whose keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION.
+  # A Secret whose keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION, or AZURE_STORAGE_SAS_TOKEN.
   credentialsSecret: ""
-  # Instead of S3: a PersistentVolumeClaim that all members can mount (ReadWriteMany).
+  # Instead of a URL: a PersistentVolumeClaim that all members can mount (ReadWriteMany).
   claim: ""
   # Such as 168h or 30d.
   retention: 168h
@@ -101,7 +102,7 @@ extraArgs: []
 extraEnv: []
 
 serviceAccount:
-  # For a role that may write the archive, such as eks.amazonaws.com/role-arn.
+  # For a role that may write the archive, such as eks.amazonaws.com/role-arn or azure.workload.identity/client-id.
   annotations: {}
 
 # The user of the processes, and the group of the volumes. `auto` leaves both to the platform, as OpenShift demands.

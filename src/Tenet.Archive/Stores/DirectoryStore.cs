@@ -35,7 +35,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
     }
 
     /// <inheritdoc/>
-    public Stream Read(string name, CancellationToken cancellation) => new FileContent(files.Open(PathOf(name), FileOpenMode.Existing, FileAccess.Read));
+    public Stream Read(string name, CancellationToken cancellation) => new FileContent(files.Open(PathOf(name), FileOpenMode.Existing, FileAccess.Read), ownsFile: true);
 
     /// <inheritdoc/>
     public void Write(string name, Action<Stream> content, CancellationToken cancellation)
@@ -52,7 +52,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
         try
         {
             using DurableFile file = new(files, path, draft: path + Writing);
-            using FileContent gentle = new(file.Draft);
+            using FileContent gentle = new(file.Draft, ownsFile: false);
             content(gentle);
             cancellation.ThrowIfCancellationRequested();
             file.Finish();
@@ -135,7 +135,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
     }
 
     /// <summary>A file from its beginning to its end, or a new one that grows.</summary>
-    private sealed class FileContent(IFile file) : SequentialStream
+    private sealed class FileContent(IFile file, bool ownsFile) : SequentialStream
     {
         public override bool CanRead => true;
 
@@ -164,7 +164,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
 
         protected override void Dispose(bool disposing)
         {
-            if (disposing)
+            if (disposing && ownsFile)
                 file.Dispose();
             base.Dispose(disposing);
         }

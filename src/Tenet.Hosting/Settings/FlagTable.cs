@@ -58,7 +58,7 @@ internal static class FlagTable
         new("listen-client-urls", Urls, "http://localhost:2379", "Comma-separated URLs to listen on for clients (gRPC and HTTP)."),
         new("listen-client-http-urls", Urls, "", "Comma-separated URLs to listen on for clients that use HTTP only. If set, --listen-client-urls serve gRPC only."),
         new("listen-metrics-urls", Urls, "", "Comma-separated further URLs to listen on for /metrics, /health, /livez and /readyz."),
-        new("backup-url", Text, "", "Address of a continuous archive of the cluster: file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT. See tenetutl backup."),
+        new("backup-url", Text, "", $"Address of a continuous archive of the cluster: {Archive.ArchiveAddress.Forms}. See tenetutl backup."),
         new("backup-interval", Duration, "10s", "Time within which a write reaches the archive. If all members are lost, so are at most the writes of this time.") { TakesDays = true },
         new("backup-retention", Duration, "168h0m0s", "Time for which any past state can be restored from the archive, such as 30d; 0 keeps everything.") { TakesDays = true },
         new("backup-key-file", Text, "", "File with the keys that encrypt the archive, one on each line: 32 bytes in base64 or hex. The first encrypts, the others read older objects."),

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
-using Tenet.TestSupport.S3;
+using Tenet.TestSupport.Stores;
 using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Field;

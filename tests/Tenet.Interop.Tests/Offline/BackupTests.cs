@@ -3,6 +3,7 @@ using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.TestSupport.Stores;
 
 namespace Tenet.Interop.Tests.Offline;
 

@@ -1,4 +1,5 @@
 using Tenet.Interop.Tests.Processes;
+using Tenet.TestSupport.Stores;
 
 namespace Tenet.Interop.Tests.Offline;
 

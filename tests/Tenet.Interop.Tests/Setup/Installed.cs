@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Tenet.Interop.Tests.Processes;
+using Tenet.TestSupport.Stores;
 
 namespace Tenet.Interop.Tests.Setup;
 

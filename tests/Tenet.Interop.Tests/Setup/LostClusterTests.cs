@@ -1,5 +1,6 @@
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
+using Tenet.TestSupport.Stores;
 
 namespace Tenet.Interop.Tests.Setup;
 
@@ -75,6 +76,14 @@ public sealed class LostClusterTests
         await using ObjectStore store = new();
         await store.StartAsync();
         await OnlyOneGetsAsync(store.Url);
+    }
+
+    [AzuriteFact]
+    public async Task Only_one_of_two_commands_gets_a_container()
+    {
+        await using Azurite store = new();
+        await store.StartAsync();
+        await OnlyOneGetsAsync(store.Url, ("AZURE_STORAGE_KEY", Azurite.Key), ("SSL_CERT_FILE", store.Authority.File));
     }
 
     [Fact]
@@ -187,11 +196,13 @@ public sealed class LostClusterTests
         await Eventually.TrueAsync("all is archived", async _ => (await machine.TryControlAsync("backup", "now")).ExitCode == 0);
     }
 
-    private static async Task OnlyOneGetsAsync(string url)
+    private static async Task OnlyOneGetsAsync(string url, params (string Name, string Value)[] variables)
     {
         await using Installed first = new("n1");
         await using Installed second = new("n2");
         await using Installed third = new("n3");
+        foreach ((string name, string value) in variables)
+            first.Variables[name] = second.Variables[name] = third.Variables[name] = value;
         (Installed founder, Installed late) = await RaceAsync(first, second, "init", "--backup-url", url);
         await ServeHiddenAsync(founder, url);
         string[] restore = ["init", "--restore", "latest", "--backup-url", url, "--backup-key-file", founder["pki/backup.keys"]];

@@ -1,5 +1,5 @@
 using Tenet.Interop.Tests.Processes;
-using Tenet.TestSupport.S3;
+using Tenet.TestSupport.Stores;
 
 namespace Tenet.Interop.Tests.Shipped;
 

@@ -2,12 +2,12 @@ using System.Net.Sockets;
 using Tenet.Interop.Tests.Field;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
-using Tenet.TestSupport.S3;
+using Tenet.TestSupport.Stores;
 using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Shipped;
 
-/// <summary>A backup counts when the service has written to it. The machines have real systemd, and reach S3 only through a web proxy.</summary>
+/// <summary>A backup counts when the service has written to it. The machines have real systemd, and reach the store only through a web proxy.</summary>
 [Collection(Images.Collection)]
 [Trait("Run", "Long")]
 public sealed class ServiceBackupTests(Images images, ITestOutputHelper output)
@@ -108,6 +108,40 @@ public sealed class ServiceBackupTests(Images images, ITestOutputHelper output)
     }
 
     [ShippedFact]
+    public async Task A_service_with_a_backup_in_Azure_changes_its_credentials_or_keeps_those_that_work()
+    {
+        using Scratch scratch = new();
+        using TestAuthority ca = new(scratch.Path);
+        using FakeAzure store = new(ca.Issue("store", "store", StoreName));
+        using WebProxy proxy = new();
+        await using Network network = await Network.CreateAsync();
+        await using ProductionSite site = new(images, network);
+        await BootBehindAsync(site, proxy, store, ca, "n1");
+
+        // A command without credentials asks this closed port, and not the metadata service.
+        string shell = $"export https_proxy={WebProxy.Url} SSL_CERT_FILE=/root/ca.pem AZURE_POD_IDENTITY_AUTHORITY_HOST=http://127.0.0.1:1;";
+        string said = await site.TypeAsync("n1", $"{shell} AZURE_STORAGE_KEY={Azurite.Key} tenet init --backup-url 'azblob://c/p?account=tenet&endpoint=https://{StoreName}'");
+        Assert.Contains("brings back everything", said);
+        await site.TypeAsync("n1", "tenetctl put key kept");
+
+        // The saved key would rank above the SAS.
+        said = await site.TypeAsync("n1", "AZURE_STORAGE_SAS_TOKEN='sp=rwdl&se=2099-01-01T00%3A00Z&sig=a%2Bb' tenet init 2>&1");
+        Assert.All(["Changed AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN in", "the SAS expires at 2099-01-01T00:00:00Z"], text => Assert.Contains(text, said));
+        store.Before = static (request, _) =>
+        {
+            if (request.Query["sig"] != "a+b")
+                FakeAzure.Refuse(request, 403, "AuthenticationFailed");
+        };
+        await site.TypeAsync("n1", "tenetctl backup now");
+
+        string before = await site.TypeAsync("n1", Settings);
+        ToolResult refused = await site.TryAsync("n1", "AZURE_STORAGE_SAS_TOKEN= tenet init");
+        Assert.True(refused.ExitCode != 0 && refused.Errors.Contains("no credentials", StringComparison.Ordinal), $"{refused}");
+        Assert.Equal(before, await site.TypeAsync("n1", Settings));
+        await site.EventuallyAsync("n1", "tenetctl backup status");
+    }
+
+    [ShippedFact]
     public async Task The_service_writes_to_a_share_that_was_mounted_in_the_place_of_another()
     {
         await using Network network = await Network.CreateAsync();
@@ -124,7 +158,7 @@ public sealed class ServiceBackupTests(Images images, ITestOutputHelper output)
 
     private static string Keys(string id) => $"AWS_ACCESS_KEY_ID={id} AWS_SECRET_ACCESS_KEY=secret";
 
-    private static async Task<SiteHost[]> BootBehindAsync(ProductionSite site, WebProxy proxy, FakeS3 store, TestAuthority ca, params string[] names)
+    private static async Task<SiteHost[]> BootBehindAsync(ProductionSite site, WebProxy proxy, FakeServer store, TestAuthority ca, params string[] names)
     {
         proxy.Routes[$"{StoreName}:443"] = async () =>
         {

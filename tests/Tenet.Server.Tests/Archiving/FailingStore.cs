@@ -26,6 +26,9 @@ internal sealed class FailingStore(IArchiveStore store) : IArchiveStore
     /// <summary>Writes of names with this text are refused.</summary>
     public string? RefusesWrite { get; set; }
 
+    /// <summary>The next object is stored, and its writer is told that the upload has failed.</summary>
+    public bool LosesNextAnswer { get; set; }
+
     private IArchiveStore Store => Fails ? throw Failure : store;
 
     public IReadOnlyList<string> List(string prefix, CancellationToken cancellation)
@@ -46,6 +49,10 @@ internal sealed class FailingStore(IArchiveStore store) : IArchiveStore
         if (RefusesWrite is { } refused && name.Contains(refused, StringComparison.Ordinal))
             throw new IOException("the store refuses this object");
         Store.Write(name, ObjectName.Parse(name)?.Kind == ObjectKind.Base ? target => AroundCopy(() => content(target)) : content, cancellation);
+        if (!LosesNextAnswer)
+            return;
+        LosesNextAnswer = false;
+        throw new IOException("the upload has timed out");
     }
 
     public void Delete(string name, CancellationToken cancellation)

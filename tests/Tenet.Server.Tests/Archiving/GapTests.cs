@@ -67,7 +67,7 @@ public sealed class GapTests : ArchiveTestBase
     [Fact]
     public void The_leader_reports_the_gap_once_even_if_its_upload_seems_to_fail()
     {
-        UnansweredStore store = new(Store);
+        FailingStore store = new(Store);
         (TestCluster cluster, ClusterMemberUnderTest leader) = LedWithShortLog(store);
         store.LosesNextAnswer = true;
         cluster.RunFor(3 * Interval);
@@ -116,28 +116,5 @@ public sealed class GapTests : ArchiveTestBase
         cluster.RunFor(4 * Interval);
         cluster.Put(leader, "k", "later");
         cluster.RunFor(2 * Interval);
-    }
-
-    /// <summary>Stores an object, and then tells the writer that the upload has failed.</summary>
-    private sealed class UnansweredStore(IArchiveStore store) : IArchiveStore
-    {
-        public bool LosesNextAnswer { get; set; }
-
-        public string Place => store.Place;
-
-        public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => store.List(prefix, cancellation);
-
-        public Stream Read(string name, CancellationToken cancellation) => store.Read(name, cancellation);
-
-        public void Delete(string name, CancellationToken cancellation) => store.Delete(name, cancellation);
-
-        public void Write(string name, Action<Stream> content, CancellationToken cancellation)
-        {
-            store.Write(name, content, cancellation);
-            if (!LosesNextAnswer)
-                return;
-            LosesNextAnswer = false;
-            throw new IOException("the upload has timed out");
-        }
     }
 }

@@ -52,7 +52,7 @@ internal static class Tool
             StandardErrorEncoding = Encoding.UTF8,
         };
         // Variables of the machine must not configure the servers and tools under test.
-        foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("ETCD", StringComparison.Ordinal) || name.StartsWith("AWS_", StringComparison.Ordinal)).ToList())
+        foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("ETCD", StringComparison.Ordinal) || name.Split('_')[0] is "AWS" or "AZURE" or "IDENTITY").ToList())
             start.Environment.Remove(name);
 
         // Nor must the current context of whoever runs the tests.

@@ -1,6 +1,7 @@
 using Amazon.Runtime;
 using Tenet.Archive;
-using Tenet.TestSupport.S3;
+using Tenet.TestSupport.Stores;
+using static Tenet.Utl.Tests.Stores.StoreCalling;
 
 namespace Tenet.Utl.Tests.S3;
 
@@ -111,7 +112,7 @@ public sealed class S3FailureTests : BucketTests
     [Fact]
     public void Pauses_double_and_a_refused_connection_takes_less_than_four_seconds()
     {
-        S3Limits limits = new();
+        StoreLimits limits = new();
         for (int failures = 1; failures <= 5; failures++)
             Assert.InRange(limits.PauseAfter(failures, FailureKind.Busy)!.Value.TotalMilliseconds, 125 << failures, 250 << failures);
         Assert.InRange(Enumerable.Range(1, 100).Sum(failures => limits.PauseAfter(failures, FailureKind.Broken)?.TotalSeconds ?? 0), 1, 4);

@@ -1,5 +1,6 @@
 using Amazon.Runtime;
 using Tenet.Archive;
+using static Tenet.Utl.Tests.Stores.StoreCalling;
 
 namespace Tenet.Utl.Tests.S3;
 

@@ -2,7 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using Amazon.Runtime;
 using Tenet.Archive;
-using Tenet.TestSupport.S3;
+using Tenet.TestSupport.Stores;
+using static Tenet.Utl.Tests.Stores.StoreCalling;
 
 namespace Tenet.Utl.Tests.S3;
 

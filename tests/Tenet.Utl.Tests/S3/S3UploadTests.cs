@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using static Tenet.Utl.Tests.Stores.StoreCalling;
 
 namespace Tenet.Utl.Tests.S3;
 

@@ -4,7 +4,7 @@
 {{- $restore := .Values.restore }}
 
 {{- if and $archive.enabled (eq (empty $archive.url) (empty $archive.claim)) }}
-  {{- fail "Say where the continuous backup goes: set either archive.url=s3://BUCKET/PREFIX or archive.claim=CLAIM. archive.enabled=false runs without one." }}
+  {{- fail "Say where the continuous backup goes: set either archive.url=s3://BUCKET/PREFIX (in Azure: azblob://CONTAINER/PREFIX?account=NAME) or archive.claim=CLAIM. archive.enabled=false runs without one." }}
 {{- end }}
 {{- range .Values.extraArgs }}
   {{- if regexMatch "^--?backup-(url|key-file|retention)" . }}{{ fail (printf "Set %s under `archive`, not in extraArgs." .) }}{{ end }}

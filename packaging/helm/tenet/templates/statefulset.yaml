@@ -37,7 +37,12 @@ spec:
   # Nothing here depends on the plan, so a change of the size, the users or the request to restore restarts no member.
   template:
     metadata:
-      labels: {{ merge (include "tenet.memberLabels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
+      {{- $labels := merge (include "tenet.memberLabels" . | fromYaml) (.Values.podLabels | default dict) }}
+      {{- /* AKS gives a workload identity only to pods with this label. */}}
+      {{- if and (hasPrefix "azblob:" .Values.archive.url) (hasKey (.Values.serviceAccount.annotations | default dict) "azure.workload.identity/client-id") }}
+        {{- $labels = merge $labels (dict "azure.workload.identity/use" "true") }}
+      {{- end }}
+      labels: {{ toJson $labels }}
       annotations: {{ merge (dict) .Values.podAnnotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381") | toJson }}
     spec:
       {{- include "tenet.pod" . | nindent 6 }}

@@ -1,3 +1,4 @@
+using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
@@ -86,6 +87,9 @@ internal sealed class ArchiveLoop(ArchiveContext archive, IEngineView state, IHe
         }
         catch (Exception failure) when (ArchiveTrouble.IsSurvivable(failure))
         {
+            // An earlier write has arrived although it failed, and cannot be replaced. The next turn finds it, and continues it.
+            if (failure is ImmutableObjectException)
+                _claim.Forget();
             _status.Report(trouble, failure.Message);
             _nextAt = _member.Clock.GetTimestamp() + _period;
         }

@@ -42,7 +42,7 @@ internal sealed class ArchiveMerge(ArchiveContext archive, ArchiveReadBack readB
 
     public void Failed(Exception failure)
     {
-        archive.Status.Report(ArchiveTrouble.Merge, failure.Message);
+        archive.Status.ReportDeletion(ArchiveTrouble.Merge, failure);
 
         // An object has gone bad since it was read back.
         if (failure is Foundation.CorruptionException)

@@ -120,6 +120,15 @@ internal sealed class ArchiveStatus
             _member.Log.Warn(kind.Begins, new LogField("archive", _place), new LogField("error", cause));
     }
 
+    /// <summary>Reports a job that deletes. An object that a policy protects is no trouble: it goes in a later round, when the policy lets it.</summary>
+    public void ReportDeletion(ArchiveTrouble kind, Exception failure)
+    {
+        if (failure is ImmutableObjectException)
+            Clear(kind);
+        else
+            Report(kind, failure.Message);
+    }
+
     public void Clear(ArchiveTrouble kind)
     {
         lock (_lock)

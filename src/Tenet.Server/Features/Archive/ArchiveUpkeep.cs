@@ -47,7 +47,7 @@ internal sealed class ArchiveUpkeep : ITurn
             new(_ => List(), ListFailed),
             new(_readBack.FindHoles, Reporter(ArchiveTrouble.ReadBack)),
             new(catalog => _copies.IsUrgent(catalog) ? Copy() : [], _copies.Failed),
-            new(retention.Expire, Reporter(ArchiveTrouble.Expiry)),
+            new(retention.Expire, failure => _status.ReportDeletion(ArchiveTrouble.Expiry, failure)),
             new(_readBack.Read, failure => _readBack.Failed(_catalog!, failure)),
             new(catalog => _copies.IsDue(catalog) ? Copy() : [], _copies.Failed),
             new(merge.Run, merge.Failed),

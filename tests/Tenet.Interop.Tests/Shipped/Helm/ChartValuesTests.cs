@@ -6,6 +6,7 @@ namespace Tenet.Interop.Tests.Shipped.Helm;
 public sealed class ChartValuesTests
 {
     private const string TakeOver = "archive.claim=a,takeOver.peerUrl=http://db-etcd-0.db-etcd-headless.shop.svc.cluster.local:2380";
+    private const string WorkloadIdentity = @"serviceAccount.annotations.azure\.workload\.identity/client-id=client";
     private const string Direct = "NO_PROXY=$(KUBERNETES_SERVICE_HOST),.$(DOMAIN),";
 
     private static readonly string Program = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache/tenet-release/bin/helm");
@@ -45,6 +46,7 @@ public sealed class ChartValuesTests
     /// <summary>Argo CD renders a chart again and again, and applies what differs.</summary>
     [HelmTheory]
     [InlineData("s3://bucket/tenet?endpoint=https://store:9000")]
+    [InlineData("azblob://backups/tenet?account=myaccount&endpoint=https://store:9000")]
     public async Task Every_rendering_is_the_same_and_has_no_Secret(string url)
     {
         string values = $"monitoring.podMonitor=true,archive.credentialsSecret=aws,archive.url={url}";
@@ -62,6 +64,13 @@ public sealed class ChartValuesTests
     [InlineData("auth=null,takeOver=null,userId=null,podLabels=null,tls.clients=null,tls.peers=null,restore.snapshot=null,restore.replaces=null")]
     public async Task Neither_the_plan_nor_the_lack_of_newer_values_changes_a_pod(string values) =>
         Assert.Equal(PodOf((await RenderAsync("archive.claim=a")).Output).ToJsonString(), PodOf((await RenderAsync($"archive.claim=a,{values}")).Output).ToJsonString());
+
+    [HelmTheory]
+    [InlineData("archive.url=azblob://c?account=myaccount," + WorkloadIdentity, "true")]
+    [InlineData("archive.url=azblob://c?account=myaccount", null)]
+    [InlineData("archive.claim=a," + WorkloadIdentity, null)]
+    public async Task Pods_ask_for_the_workload_identity_that_their_archive_needs(string values, string? label) =>
+        Assert.Equal(label, (string?)PodOf(Host.Succeeded(await RenderAsync(values), [values]))["metadata"]!["labels"]!["azure.workload.identity/use"]);
 
     [HelmTheory]
     [InlineData("archive.claim=a,userId=auto")]

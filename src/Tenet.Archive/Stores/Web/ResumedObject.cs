@@ -1,19 +1,29 @@
-using System.Net;
 using System.Net.Http.Headers;
-using Amazon.S3;
-using Amazon.S3.Model;
 using Tenet.Foundation;
 
 namespace Tenet.Archive;
 
+/// <summary>A store's answer to a request for an object.</summary>
+/// <param name="Content">The bytes. Whoever reads them disposes the answer.</param>
+/// <param name="Range">The header Content-Range of a partial answer, empty if it lacks one; null for a whole answer.</param>
+/// <param name="Length">The length of the content, if the store states it.</param>
+/// <param name="Tag">The ETag, if there is one.</param>
+/// <param name="Modified">The time of the object's last change, if the store states it.</param>
+/// <param name="Close">Frees the connection.</param>
+internal sealed record Download(Stream Content, string? Range, long? Length, string? Tag, DateTime? Modified, Action Close);
+
 /// <summary>Downloads an object. When its connection is lost or stands still, it asks for the rest. Time counts only while the caller waits.</summary>
-internal sealed class ResumedObject(IAmazonS3 client, S3Calls calls, string bucket, string key, CancellationToken cancellation) : SequentialStream
+/// <param name="calls">Repeats the requests.</param>
+/// <param name="path">The object with the place of its store, for messages.</param>
+/// <param name="request">Asks for the bytes from an offset on. It throws <see cref="FileNotFoundException"/> if there is no such object.</param>
+/// <param name="cancellation">Ends the download.</param>
+internal sealed class ResumedObject(StoreCalls calls, string path, Func<long, CancellationToken, Task<Download>> request, CancellationToken cancellation) : SequentialStream
 {
     private const int BufferBytes = 64 << 10;
 
-    private readonly string _what = $"read s3://{bucket}/{key}";
+    private readonly string _what = $"read {path}";
     private Edition? _edition;
-    private GetObjectResponse? _response;
+    private Download? _response;
     private CancellationTokenSource? _end;
     private byte[] _buffer = [];
     private ReadOnlyMemory<byte> _unread;
@@ -32,7 +42,11 @@ internal sealed class ResumedObject(IAmazonS3 client, S3Calls calls, string buck
     public string? Tag => _edition?.Tag;
 
     /// <exception cref="FileNotFoundException">There is no such object.</exception>
-    public void Open() => calls.Repeat(_what, Request, cancellation);
+    public ResumedObject Open()
+    {
+        calls.Repeat(_what, Request, cancellation);
+        return this;
+    }
 
     public override int Read(Span<byte> buffer)
     {
@@ -68,7 +82,7 @@ internal sealed class ResumedObject(IAmazonS3 client, S3Calls calls, string buck
 
     private ReadOnlyMemory<byte> Receive()
     {
-        Stream content = (_response ?? Request()).ResponseStream;
+        Stream content = (_response ?? Request()).Content;
         CancellationTokenSource end = _end ??= CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
@@ -98,21 +112,10 @@ internal sealed class ResumedObject(IAmazonS3 client, S3Calls calls, string buck
         }
     }
 
-    private GetObjectResponse Request()
+    private Download Request()
     {
-        GetObjectRequest request = new() { BucketName = bucket, Key = key };
-        if (_received > 0)
-            request.ByteRange = new ByteRange($"bytes={_received}-");
-        GetObjectResponse response;
-        try
-        {
-            response = _response = Attempt.RunAsync(end => client.GetObjectAsync(request, end), calls.Limits.Silence, streams: true, cancellation).GetAwaiter().GetResult();
-        }
-        catch (AmazonS3Exception failure) when (failure is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
-        {
-            throw new FileNotFoundException($"s3://{bucket}/{key} does not exist", failure);
-        }
-
+        long from = _received;
+        Download response = _response = Attempt.RunAsync(end => request(from, end), calls.Limits.Silence, streams: true, cancellation).GetAwaiter().GetResult();
         try
         {
             Accept(response);
@@ -125,21 +128,20 @@ internal sealed class ResumedObject(IAmazonS3 client, S3Calls calls, string buck
         }
     }
 
-    private void Accept(GetObjectResponse response)
+    private void Accept(Download response)
     {
-        // The SDK gives 0 for a length that is not stated.
-        long? length = response.ContentLength > 0 ? response.ContentLength : null;
+        long? length = response.Length;
         _offset = 0;
-        if (response.HttpStatusCode == HttpStatusCode.PartialContent)
+        if (response.Range is not null)
         {
-            if (!ContentRangeHeaderValue.TryParse(response.ContentRange, out ContentRangeHeaderValue? range) || range.From is not { } from || from > _received)
+            if (!ContentRangeHeaderValue.TryParse(response.Range, out ContentRangeHeaderValue? range) || range.From is not { } from || from > _received)
                 throw new InvalidDataException($"the server was asked for the bytes from {_received} on, and sends others");
             (_offset, length) = (from, range.Length);
         }
 
-        Edition edition = new(response.ETag, response.LastModified, length);
+        Edition edition = new(response.Tag, response.Modified, length);
         if (_received == 0)
-            (_edition, _buffer) = (edition, new byte[Math.Min(BufferBytes, length ?? BufferBytes)]);
+            (_edition, _buffer) = (edition, new byte[Math.Clamp(length ?? BufferBytes, 1, BufferBytes)]);
         else if (edition.Differs(_edition!))
             throw new InvalidDataException("the object was replaced while it was read: try again");
     }
@@ -148,15 +150,7 @@ internal sealed class ResumedObject(IAmazonS3 client, S3Calls calls, string buck
     {
         _end?.Dispose();
         _end = null;
-        try
-        {
-            _response?.Dispose();
-        }
-        catch (Amazon.Runtime.AmazonClientException)
-        {
-            // The SDK compares its checksum here too. A reader that has come to the end has been told, and others have not seen it all.
-        }
-
+        _response?.Close();
         _response = null;
     }
 

@@ -1,4 +1,6 @@
-namespace Tenet.Interop.Tests.Processes;
+using Tenet.TestSupport.Processes;
+
+namespace Tenet.TestSupport.Stores;
 
 /// <summary>A real server with the API of Amazon S3, on loopback: SeaweedFS, with one bucket. It checks the signature of each request.</summary>
 internal sealed class ObjectStore : IAsyncDisposable
@@ -8,7 +10,7 @@ internal sealed class ObjectStore : IAsyncDisposable
     private static readonly string Program = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "tenet-s3", "bin", "weed");
     private static readonly string[] Parts = ["master", "volume", "filer", "s3"];
 
-    private readonly Scratch _scratch = new();
+    private readonly TemporaryDirectory _scratch = new();
     private readonly Dictionary<string, (int Http, int Grpc)> _ports = Parts.ToDictionary(static part => part, static _ => (Ports.Next(), Ports.Next()));
     private readonly HttpClient _http = new();
     private RunningProgram? _program;
@@ -16,8 +18,10 @@ internal sealed class ObjectStore : IAsyncDisposable
     /// <summary>Why tests that need it cannot run here, or null.</summary>
     public static string? Missing => File.Exists(Program) ? null : $"needs an S3 server: there is no {Program} (./dev s3 fetches it)";
 
+    public Uri Endpoint => new($"http://127.0.0.1:{_ports["s3"].Http}");
+
     /// <summary>The address of an archive in it. It is known before the start.</summary>
-    public string Url => $"s3://bucket/clusters/one?endpoint=http://127.0.0.1:{_ports["s3"].Http}";
+    public string Url => $"s3://bucket/clusters/one?endpoint=http://{Endpoint.Authority}";
 
     /// <summary>All that the AWS SDK needs. It then looks neither at the user's files nor for the role of the machine.</summary>
     public static Dictionary<string, string> Variables(string secret = Secret) => new()

@@ -2,9 +2,9 @@ using System.Collections.Specialized;
 using System.Text;
 using System.Web;
 
-namespace Tenet.TestSupport.S3;
+namespace Tenet.TestSupport.Stores;
 
-/// <summary>A request to a <see cref="FakeS3"/>, with the means to answer it well or badly.</summary>
+/// <summary>A request to a <see cref="FakeServer"/>, with the means to answer it well or badly.</summary>
 internal sealed class FakeRequest
 {
     private readonly Stream _connection;
@@ -16,7 +16,7 @@ internal sealed class FakeRequest
         (_connection, _stop) = (connection, stop);
         string[] words = lines[0].Split(' ');
         Uri url = new(new Uri("http://127.0.0.1"), words[1]);
-        Method = words[0];
+        (Method, Target) = (words[0], words[1]);
         Key = string.Join('/', Uri.UnescapeDataString(url.AbsolutePath).Split('/').Skip(2));
         Query = HttpUtility.ParseQueryString(url.Query);
         foreach (string[] header in lines.Skip(1).Select(static line => line.Split(':', 2, StringSplitOptions.TrimEntries)))
@@ -25,6 +25,10 @@ internal sealed class FakeRequest
 
     public string Method { get; }
 
+    /// <summary>The path and the query, as they were sent.</summary>
+    public string Target { get; }
+
+    /// <summary>The path without its first part, which is the bucket or the container.</summary>
     public string Key { get; }
 
     public NameValueCollection Query { get; }
@@ -34,8 +38,15 @@ internal sealed class FakeRequest
     /// <summary>The access key that has signed the request, or null.</summary>
     public string? Signer => Headers["Authorization"]?.Split("Credential=")[1].Split('/')[0];
 
-    /// <summary>The parameters of a request to the token service, once the body has been read; otherwise none.</summary>
-    public NameValueCollection Form => HttpUtility.ParseQueryString(Method == "POST" && Key.Length == 0 ? Encoding.UTF8.GetString(_body ?? []) : "");
+    /// <summary>The bearer token of the request, or null.</summary>
+    public string? Token => Headers["Authorization"]?.Split(' ') is ["Bearer", var token] ? token : null;
+
+    /// <summary>The parameters of a request to a token service, once the body has been read; otherwise none.</summary>
+    public NameValueCollection Form =>
+        HttpUtility.ParseQueryString(Headers["Content-Type"]?.Contains("form-urlencoded", StringComparison.Ordinal) == true ? Encoding.UTF8.GetString(_body ?? []) : "");
+
+    /// <summary>The server carries the request out, and then does this in place of its answer.</summary>
+    public Action<FakeRequest>? InsteadOfAnswer { get; set; }
 
     /// <summary>Only so many bytes of the answer's body are sent. Then the connection is closed, or hangs if <see cref="HangsAtCut"/>.</summary>
     public int? Cut { get; set; }
@@ -82,6 +93,13 @@ internal sealed class FakeRequest
     public void Answer(int status, byte[] body, params string[] headers)
     {
         Body();
+        if (InsteadOfAnswer is { } instead)
+        {
+            InsteadOfAnswer = null;
+            instead(this);
+            return;
+        }
+
         Send($"HTTP/1.1 {status} -\r\nContent-Length: {body.Length}\r\n{string.Concat(headers.Select(static header => header + "\r\n"))}\r\n");
         _connection.Write(body, 0, Math.Min(Cut ?? body.Length, body.Length));
         if (Cut < body.Length && HangsAtCut)

@@ -1,7 +1,7 @@
 namespace Tenet.Archive;
 
 /// <summary>How long requests may stand still, and how they are repeated. Tests shorten the times.</summary>
-internal sealed record S3Limits
+internal sealed record StoreLimits
 {
     /// <summary>A request ends when no byte has moved for this time. The other time limits are multiples of it.</summary>
     public TimeSpan Silence { get; init; } = TimeSpan.FromSeconds(10);
@@ -12,8 +12,11 @@ internal sealed record S3Limits
     /// <summary>The user's number of attempts (<c>AWS_MAX_ATTEMPTS</c>), for every kind of failure.</summary>
     public int? Attempts { get; init; }
 
-    /// <summary>Amazon allows 10,000 parts of at least 5 MB: with this size, an object can have 160 GB.</summary>
+    /// <summary>Amazon allows 10,000 parts of at least 5 MB, and Azure 50,000 blocks. With this size, an object can have 160 GB or 800 GB.</summary>
     public int PartBytes { get; init; } = 16 << 20;
+
+    /// <summary>The names in a page of a listing. It is the most that Amazon gives.</summary>
+    public int PageNames { get; init; } = 1000;
 
     /// <summary>Shorter than <see cref="Silence"/>, so that a request that waits for credentials learns why there are none.</summary>
     public TimeSpan TokenServiceSilence => Silence * 0.8;

@@ -6,11 +6,11 @@ using System.Net.Http.Headers;
 namespace Tenet.Archive;
 
 /// <summary>Tells the running <see cref="Attempt"/> whenever bytes of its request or of its answer have moved.</summary>
-internal sealed class ProgressHandler(HttpMessageHandler inner, S3Limits limits) : DelegatingHandler(inner)
+internal sealed class ProgressHandler(HttpMessageHandler inner, StoreLimits limits) : DelegatingHandler(inner)
 {
     private const int ChunkBytes = 32 << 10;
 
-    /// <summary>A page of a list has 1,000 names of at most 1 kB each.</summary>
+    /// <summary>A page of a listing has 1,000 names of at most 1 kB each, and about as much beside each name.</summary>
     private const int AnswerBytesMax = 8 << 20;
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -18,7 +18,7 @@ internal sealed class ProgressHandler(HttpMessageHandler inner, S3Limits limits)
         if (Attempt.Current is not { } attempt)
             return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
 
-        // The SDK's calls for roles take no token, so the one that it passes may never be cancelled.
+        // The AWS SDK's calls for roles take no token, so the one that it passes may never be cancelled.
         cancellationToken = attempt.Token;
         attempt.Moved();
         if (request.Content is { } content)
@@ -27,7 +27,7 @@ internal sealed class ProgressHandler(HttpMessageHandler inner, S3Limits limits)
         if (attempt.Streams && response.IsSuccessStatusCode)
             return response;
 
-        // The SDK parses answers with blocking reads, which would hold a thread of the pool and show no progress.
+        // The AWS SDK parses answers with blocking reads, which would hold a thread of the pool and show no progress.
         using HttpContent arriving = response.Content;
         MemoryStream whole = new();
         attempt.Moved();
@@ -51,7 +51,7 @@ internal sealed class ProgressHandler(HttpMessageHandler inner, S3Limits limits)
         while (await source.ReadAsync(chunk, cancellation).ConfigureAwait(false) is > 0 and int count)
         {
             if ((bytes += count) > bytesMax)
-                throw new InvalidDataException($"the answer has more than {bytesMax >> 20} MB, which no answer of S3 has");
+                throw new InvalidDataException($"the answer has more than {bytesMax >> 20} MB, which no answer of a store has");
             await target.WriteAsync(chunk.AsMemory(0, count), cancellation).ConfigureAwait(false);
             attempt.Moved();
         }
@@ -60,7 +60,7 @@ internal sealed class ProgressHandler(HttpMessageHandler inner, S3Limits limits)
         return bytes;
     }
 
-    private sealed class Upload(HttpContent content, Attempt attempt, S3Limits limits) : HttpContent
+    private sealed class Upload(HttpContent content, Attempt attempt, StoreLimits limits) : HttpContent
     {
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
 

@@ -3,7 +3,7 @@ namespace Tenet.Archive;
 /// <summary>One try of a request. It ends when the caller cancels, or when nothing has moved for its time limit.</summary>
 internal sealed class Attempt : IDisposable
 {
-    // The SDK hands nothing of a call to the HTTP handler, which is where progress is seen.
+    // The AWS SDK hands nothing of a call to the HTTP handler, which is where progress is seen.
     private static readonly AsyncLocal<Attempt?> Running = new();
 
     private readonly CancellationTokenSource _end;
@@ -27,7 +27,7 @@ internal sealed class Attempt : IDisposable
     /// <summary>True if the caller reads the content of a successful answer, after the attempt is over.</summary>
     public bool Streams { get; }
 
-    /// <summary>Makes a call of the SDK.</summary>
+    /// <summary>Makes a call.</summary>
     /// <exception cref="TimeoutException">Nothing has moved for <paramref name="silence"/>.</exception>
     public static async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> call, TimeSpan silence, bool streams, CancellationToken cancellation)
     {
@@ -36,7 +36,7 @@ internal sealed class Attempt : IDisposable
         Running.Value = attempt;
         try
         {
-            // The SDK does not look at the token while it gets credentials, so the call is not waited for once it has been cancelled.
+            // The AWS SDK does not look at the token while it gets credentials, so the call is not waited for once it has been cancelled.
             return await Task.Run(() => call(end), end).WaitAsync(end).ConfigureAwait(false);
         }
         catch (Exception) when (end.IsCancellationRequested)
