@@ -110,7 +110,7 @@ public sealed class BackupOperationTests
     public async Task A_signal_leaves_no_data_behind(string signal, string command)
     {
         using Scratch temporary = new();
-        using TestSupport.S3.FakeS3 store = new();
+        using TestSupport.Stores.FakeS3 store = new();
         string sample = Path.Combine(SourceTree.Root, "tests/Tenet.Utl.Tests/Archives/version1");
         foreach (string file in Directory.EnumerateFiles(sample, "*", SearchOption.AllDirectories))
             store.Objects[$"p/{Path.GetRelativePath(sample, file)}"] = await File.ReadAllBytesAsync(file);

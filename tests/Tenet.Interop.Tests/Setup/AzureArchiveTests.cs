@@ -36,7 +36,7 @@ public sealed class AzureArchiveTests
 
         await using Installed next = Machine("n4", store, $"AZURE_POD_IDENTITY_AUTHORITY_HOST={tokens.Url}"), last = Machine("n5", store, $"AZURE_STORAGE_KEY={Azurite.Key}");
         string[] restore = ["init", "--restore", $"{moment.UtcDateTime:s}Z", .. archive];
-        await next.RefusesAsync("stop all its members first", restore);
+        await next.RefusesAsync("a member of this cluster still runs", restore);
         await Task.WhenAll(first.Member!.KillAsync(), second.Member!.KillAsync(), third.Member!.KillAsync());
         await last.ServeAsync("join", await next.ServeAsync(restore));
         Assert.Equal("good", await last.ControlAsync("get", "/state", "--print-value-only"));
