@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Tenet.Interop.Tests.Clusters;
-using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
 using Tenet.TestSupport.Stores;
 using Xunit.Abstractions;

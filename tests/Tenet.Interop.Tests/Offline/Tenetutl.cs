@@ -1,4 +1,3 @@
-using Tenet.Interop.Tests.Processes;
 using Tenet.TestSupport.Stores;
 
 namespace Tenet.Interop.Tests.Offline;

@@ -29,7 +29,8 @@ public sealed class AzureArchiveTests
         // A drill needs only the right to read.
         string[] archive = ["--backup-url", store.Url, "--backup-key-file", first["pki/backup.keys"]];
         await using Installed spare = Machine("spare", store, $"AZURE_STORAGE_SAS_TOKEN={Azurite.Sas("rl", DateTimeOffset.UtcNow.AddHours(1))}");
-        await Eventually.TrueAsync("the archive has the write", async _ => (await spare.RunAsync("tenetutl", ["backup", "get", "/state", .. archive])).Output.EndsWith("\nbad\n", StringComparison.Ordinal));
+        string[] get = ["backup", "get", "/state", .. archive];
+        await Eventually.TrueAsync("the archive has the write", async _ => (await spare.RunAsync("tenetutl", get)).Output.EndsWith("\nbad\n", StringComparison.Ordinal));
         Assert.Contains("--backup-key-file", (await spare.RunAsync("tenetutl", "backup", "get", "/state", "--backup-url", store.Url)).Errors);
         await spare.ServeAsync(["init", "--copy", "--restore", "latest", .. archive]);
         Assert.Equal("bad", await spare.ControlAsync("get", "/state", "--print-value-only"));

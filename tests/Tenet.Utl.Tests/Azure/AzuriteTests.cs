@@ -14,7 +14,8 @@ public sealed class AzuriteTests
     {
         await using Azurite server = new();
         await server.StartAsync();
-        using FakeTokenService tokens = new() { RealLife = TimeSpan.FromSeconds(3) };
+        using FakeTokenService tokens = new();
+        tokens.Before = (_, number) => tokens.RealLife = number == 1 ? TimeSpan.FromSeconds(3) : null;
         using Relay relay = new(server.Endpoint, server.Http, server.Certificate);
         using AzureStore store = OpenAzure($"azblob://{Azurite.Container}?endpoint={relay.Url}{Azurite.Account}", Patient, server.Authority, $"AZURE_POD_IDENTITY_AUTHORITY_HOST={tokens.Url}");
         using MemoryStream sent = new();
