@@ -7,7 +7,7 @@ namespace Tenet.Foundation.Files;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum FileLockKind
 {
-    /// <summary>Open-file-description lock over the whole file: segments of the write-ahead log.</summary>
+    /// <summary>Open-file-description lock over the whole file: segments of the write-ahead log. Outside Linux it is a flock, as in etcd.</summary>
     OpenFileDescription,
 
     /// <summary>flock: the backend's db file.</summary>

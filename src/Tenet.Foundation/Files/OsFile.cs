@@ -36,12 +36,26 @@ internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess acce
             SetLength(length);
     }
 
-    public void SyncData() => Posix.SyncData(handle, path);
+    public void SyncData()
+    {
+        if (OperatingSystem.IsWindows())
+            Sync();
+        else
+            Posix.SyncData(handle, path);
+    }
 
     /// <inheritdoc cref="Posix.TryWriteBehind"/>
     public bool TryWriteBehind() => Posix.TryWriteBehind(handle, path);
 
-    public void Sync() => RandomAccess.FlushToDisk(handle);
+    public void Sync()
+    {
+        if (OperatingSystem.IsWindows())
+#pragma warning disable RS0030 // On Windows it reports a failure.
+            RandomAccess.FlushToDisk(handle);
+#pragma warning restore RS0030
+        else
+            Posix.Sync(handle, path);
+    }
 
     public bool TryLock(FileLockKind kind, bool exclusive = true)
     {

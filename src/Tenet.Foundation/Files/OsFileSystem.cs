@@ -24,7 +24,7 @@ public sealed class OsFileSystem : IFileSystem
     /// <inheritdoc/>
     public IFile Open(string path, FileOpenMode mode, FileAccess access, UnixFileMode permissions = FilePermissions.Private)
     {
-        if (OperatingSystem.IsLinux())
+        if (!OperatingSystem.IsWindows())
             return new OsFile(Posix.Open(path, mode, access, permissions), path, access);
 
         FileStreamOptions options = new()
@@ -37,12 +37,10 @@ public sealed class OsFileSystem : IFileSystem
                 _ => FileMode.Create,
             },
             Access = access,
-            // .NET's own lock is disabled: TryLock takes the kind of lock that etcd's tools use. On Windows the share mode is the lock.
-            Share = OperatingSystem.IsWindows() && access != FileAccess.Read ? FileShare.Read | FileShare.Delete : FileShare.ReadWrite | FileShare.Delete,
+            // The share mode is the lock.
+            Share = access != FileAccess.Read ? FileShare.Read | FileShare.Delete : FileShare.ReadWrite | FileShare.Delete,
             BufferSize = 0,
         };
-        if (mode != FileOpenMode.Existing && !OperatingSystem.IsWindows())
-            options.UnixCreateMode = permissions;
         FileStream stream = new(path, options);
         return new OsFile(stream.SafeFileHandle, path, access);
     }

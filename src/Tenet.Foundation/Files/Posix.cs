@@ -4,37 +4,33 @@ using Microsoft.Win32.SafeHandles;
 namespace Tenet.Foundation.Files;
 
 /// <summary>
-/// System calls that .NET does not offer: fdatasync, directory sync, both kinds of locks, preallocation, read-only mappings beyond the end
-/// of a file, memory locks, thread priorities, the type and the links of a file, leases.
+/// System calls that .NET does not offer: an open without a lock, syncs that report their failure, both kinds of locks, preallocation,
+/// read-only mappings beyond the end of a file, memory locks, thread priorities, the type and the links of a file, leases.
 /// </summary>
 internal static unsafe partial class Posix
 {
     private const int NotPermittedError = 1;
     private const int NotFoundError = 2;
     private const int InterruptedError = 4;
-    private const int WouldBlockError = 11;
     private const int AccessError = 13;
     private const int IsDirectoryError = 21;
     private const int InvalidError = 22;
+    private const int WrongDeviceError = 25;
     private const int NoSpaceError = 28;
     private const int ReadOnlySystemError = 30;
-    private const int NoSuchCallError = 38;
-    private const int NotSupportedOnLinuxError = 95;
-    private const int NotSupportedOnMacError = 45;
     private const int OpenReadOnly = 0;
     private const int OpenWriteOnly = 1;
     private const int OpenReadWrite = 2;
-
-    // Linux on every architecture that .NET runs on.
-    private const int OpenCreate = 0x40;
-    private const int OpenExclusive = 0x80;
-    private const int OpenTruncate = 0x200;
-    private const int OpenCloseOnExec = 0x80000;
     private const int LockShared = 1;
     private const int LockExclusive = 2;
     private const int LockNonBlocking = 4;
     private const int ProtectRead = 1;
     private const int MapShared = 1;
+
+    // macOS.
+    private const int FullSync = 51;
+
+    // Linux.
     private const int ProcessPriority = 0;
     private const int OfdSetLock = 37;
     private const int SetSignal = 10;
@@ -62,43 +58,40 @@ internal static unsafe partial class Posix
     private const short NoLock = 2;
 
     /// <summary>
-    /// Opens a file without a lock (Linux). FileStream would always take a shared flock: it fails on a database that etcd has open, and
+    /// Opens a file without a lock. FileStream would always take a shared flock: it fails on a file that a member has locked, and
     /// keeps etcd from opening one that is only read here.
     /// </summary>
     public static SafeFileHandle Open(string path, FileOpenMode mode, FileAccess access, UnixFileMode permissions)
     {
-        int flags = OpenCloseOnExec;
-        flags |= access switch { FileAccess.Read => OpenReadOnly, FileAccess.Write => OpenWriteOnly, _ => OpenReadWrite };
+        UnixNumbers numbers = UnixNumbers.Here;
+        int flags = access switch { FileAccess.Read => OpenReadOnly, FileAccess.Write => OpenWriteOnly, _ => OpenReadWrite };
         flags |= mode switch
         {
-            FileOpenMode.OpenOrCreate => OpenCreate,
-            FileOpenMode.CreateNew => OpenCreate | OpenExclusive,
-            FileOpenMode.Truncate => OpenCreate | OpenTruncate,
+            FileOpenMode.OpenOrCreate => numbers.Create,
+            FileOpenMode.CreateNew => numbers.Create | numbers.Exclusive,
+            FileOpenMode.Truncate => numbers.Create | numbers.Truncate,
             _ => 0,
         };
-        int descriptor;
-        while ((descriptor = open(path, flags, (uint)permissions)) < 0)
-        {
-            int error = Marshal.GetLastPInvokeError();
-            if (error != InterruptedError)
-                throw OpenError(error, path);
-        }
-
+        SafeFileHandle file = TryOpen(path, flags, permissions) ?? throw OpenError(Marshal.GetLastPInvokeError(), path);
         if (access == FileAccess.Read && Directory.Exists(path))
         {
-            _ = close(descriptor);
+            file.Dispose();
             throw OpenError(IsDirectoryError, path);
         }
 
-        return new SafeFileHandle(descriptor, ownsHandle: true);
+        return file;
     }
+
+    /// <summary>Makes content and metadata durable. .NET's FlushToDisk cannot serve: on Unix it returns as usual when the call has failed.</summary>
+    /// <remarks>A command's output may go to a file system that has no sync, and that is no error.</remarks>
+    public static void Sync(SafeFileHandle file, string path) => Sync(file, "fsync", path, isRequired: false);
 
     public static void SyncData(SafeFileHandle file, string path)
     {
-        // macOS: only fsync through .NET reaches the medium (F_FULLFSYNC); Linux has the cheaper call.
+        // Only Linux has a cheaper call that reaches the medium.
         if (!OperatingSystem.IsLinux())
         {
-            RandomAccess.FlushToDisk(file);
+            Sync(file, "fsync", path, isRequired: true);
             return;
         }
 
@@ -115,7 +108,8 @@ internal static unsafe partial class Posix
             return false;
         while (sync_file_range(file, 0, 0, WaitBeforeAndWrite) != 0)
         {
-            if (Marshal.GetLastPInvokeError() is NoSuchCallError or NotPermittedError)
+            int error = Marshal.GetLastPInvokeError();
+            if (error == NotPermittedError || error == UnixNumbers.Here.NoSuchCall)
                 return false;
             ThrowUnlessInterrupted("sync_file_range", path);
         }
@@ -131,20 +125,11 @@ internal static unsafe partial class Posix
         if (OperatingSystem.IsWindows())
             return;
 
-        int descriptor = OperatingSystem.IsLinux() ? open(path, OpenReadOnly | OpenCloseOnExec, 0) : open(path, OpenReadOnly);
-        if (descriptor < 0 && !isRequired && Marshal.GetLastPInvokeError() is AccessError or NotPermittedError)
-            return;
-        if (descriptor < 0)
+        using SafeFileHandle? directory = TryOpen(path, OpenReadOnly, UnixFileMode.None);
+        if (directory is not null)
+            Sync(directory, "fsync directory", path, isRequired);
+        else if (isRequired || Marshal.GetLastPInvokeError() is not (AccessError or NotPermittedError))
             throw Error("open directory", path);
-        try
-        {
-            while (fsync(descriptor) != 0 && (isRequired || !IsUnsupported()))
-                ThrowUnlessInterrupted("fsync directory", path);
-        }
-        finally
-        {
-            _ = close(descriptor);
-        }
     }
 
     /// <returns>False where the file system cannot reserve space; the caller then extends by length.</returns>
@@ -173,6 +158,7 @@ internal static unsafe partial class Posix
 
     public static bool TryOfdLock(SafeFileHandle file, bool exclusive, string path)
     {
+        // etcd takes a flock on other systems.
         if (!OperatingSystem.IsLinux())
             return TryFlock(file, exclusive, path);
         OfdLock request = new() { Type = exclusive ? WriteLock : ReadLock };
@@ -236,16 +222,51 @@ internal static unsafe partial class Posix
         return (*(ulong*)(status + StatxAttributesOffset) & MountRootAttribute) != 0;
     }
 
+    /// <returns>Null if it failed. The last error says why.</returns>
+    private static SafeFileHandle? TryOpen(string path, int flags, UnixFileMode permissions)
+    {
+        int descriptor;
+        while ((descriptor = open(path, flags | UnixNumbers.Here.CloseOnExec, (nint)permissions, 0, 0, 0, 0, 0, (nint)permissions)) < 0)
+        {
+            if (Marshal.GetLastPInvokeError() != InterruptedError)
+                return null;
+        }
+
+        return new SafeFileHandle(descriptor, ownsHandle: true);
+    }
+
+    private static void Sync(SafeFileHandle file, string call, string path, bool isRequired)
+    {
+        if (OperatingSystem.IsMacOS() && TryFullSync(file, call, path))
+            return;
+        while (fsync(file) != 0 && (isRequired || !IsUnsupported()))
+            ThrowUnlessInterrupted(call, path);
+    }
+
+    /// <summary>The fsync of macOS leaves the bytes in the disk's cache. This call empties that too.</summary>
+    /// <returns>False where the file system lacks it, as a network share does. No other failure may lead to fsync, which would not report it again.</returns>
+    private static bool TryFullSync(SafeFileHandle file, string call, string path)
+    {
+        while (fcntl(file, FullSync) != 0)
+        {
+            if (IsUnsupported() || Marshal.GetLastPInvokeError() == WrongDeviceError)
+                return false;
+            ThrowUnlessInterrupted(call, path);
+        }
+
+        return true;
+    }
+
     private static bool IsUnsupported()
     {
         int error = Marshal.GetLastPInvokeError();
-        return error == InvalidError || (OperatingSystem.IsLinux() ? error is NotSupportedOnLinuxError or NoSuchCallError : error == NotSupportedOnMacError);
+        return error == InvalidError || error == UnixNumbers.Here.NotSupported || error == UnixNumbers.Here.NoSuchCall;
     }
 
     private static bool IsHeldByAnother()
     {
         int error = Marshal.GetLastPInvokeError();
-        return OperatingSystem.IsLinux() ? error is WouldBlockError or AccessError : error is not InterruptedError;
+        return error == AccessError || error == UnixNumbers.Here.WouldBlock;
     }
 
     private static Exception OpenError(int error, string path)
@@ -294,14 +315,12 @@ internal static unsafe partial class Posix
     private static partial int sync_file_range(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial int fsync(int descriptor);
+    private static partial int fsync(SafeFileHandle file);
 
+    // The C function is variadic, which .NET cannot express. Apple's ARM64 reads such an argument from the stack, where the ninth goes. All others read it
+    // as the third. So the mode is passed in both places, and each system ignores the other.
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int open(string path, int flags);
-
-    // The C function is variadic. On Linux a third argument is passed like any other.
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int open(string path, int flags, uint mode);
+    private static partial int open(string path, int flags, nint mode, nint fourth, nint fifth, nint sixth, nint seventh, nint eighth, nint modeOnStack);
 
     [LibraryImport("libc")]
     private static partial int fchown(SafeFileHandle file, uint user, uint group);
@@ -313,11 +332,12 @@ internal static unsafe partial class Posix
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int statx(SafeFileHandle file, string path, int flags, uint mask, byte* status);
 
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int fcntl(SafeFileHandle file, int command);
+
+    // It is variadic too, so the forms with a third argument are for Linux only.
     [LibraryImport("libc")]
     private static partial int fcntl(SafeFileHandle file, int command, nint argument);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int close(int descriptor);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fallocate(SafeFileHandle file, int mode, long offset, long length);

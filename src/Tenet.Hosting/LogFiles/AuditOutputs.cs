@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Guests;
 using Tenet.Server.Features.Audit;
 
@@ -7,7 +8,6 @@ namespace Tenet.Hosting.LogFiles;
 internal static class AuditOutputs
 {
     private const int NoSpace = 28;
-    private const int QuotaExceeded = 122;
     private const int DiskFullOnWindows = unchecked((int)0x80070070);
 
     /// <summary>A disk that does not answer must not keep the member from starting.</summary>
@@ -70,7 +70,7 @@ internal static class AuditOutputs
                     opened.Write("\n"u8);
             }
         }
-        catch (IOException full) when (full.HResult is NoSpace or QuotaExceeded or DiskFullOnWindows)
+        catch (IOException full) when (full.HResult is NoSpace or DiskFullOnWindows || full.HResult == UnixNumbers.Known?.QuotaExceeded)
         {
             // The first write reports it.
         }

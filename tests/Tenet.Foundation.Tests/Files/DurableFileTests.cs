@@ -71,7 +71,7 @@ public sealed class DurableFileTests
         Assert.Equal("old", TextOf(disk, "/file"));
     }
 
-    [LinuxFact]
+    [UnixFact]
     public void A_link_under_the_name_of_the_draft_does_not_lead_the_writing_elsewhere()
     {
         using TemporaryDirectory directory = new();

@@ -153,13 +153,27 @@ public abstract class FileSystemContract
         Assert.False(third.TryLock(kind));
     }
 
-    [Fact]
-    public void The_two_kinds_of_lock_do_not_see_each_other_and_opening_takes_none()
+    /// <summary>The scrub reads the locked database, and the archive the locked log.</summary>
+    [Theory]
+    [InlineData(FileLockKind.Flock)]
+    [InlineData(FileLockKind.OpenFileDescription)]
+    public void Opening_neither_takes_a_lock_nor_minds_one(FileLockKind kind)
+    {
+        using IFile owner = Files.Open(At("a"), FileOpenMode.CreateNew, FileAccess.ReadWrite);
+        using IFile before = Files.Open(At("a"), FileOpenMode.Existing, FileAccess.Read);
+        Assert.True(owner.TryLock(kind));
+        owner.Write("abc"u8, 0);
+        using IFile after = Files.Open(At("a"), FileOpenMode.Existing, FileAccess.Read);
+
+        Assert.Equal(3, after.Read(new byte[8], 0));
+    }
+
+    [LinuxFact]
+    public void The_two_kinds_of_lock_do_not_see_each_other()
     {
         using IFile first = Files.Open(At("a"), FileOpenMode.OpenOrCreate, FileAccess.ReadWrite);
         Assert.True(first.TryLock(FileLockKind.Flock));
         using IFile second = Files.Open(At("a"), FileOpenMode.Existing, FileAccess.ReadWrite);
-        using IFile reader = Files.Open(At("a"), FileOpenMode.Existing, FileAccess.Read);
 
         Assert.True(second.TryLock(FileLockKind.OpenFileDescription));
     }

@@ -1,6 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using Microsoft.Win32.SafeHandles;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Processes;
 
 namespace Tenet.Foundation.Tests.Files;
 
@@ -30,8 +32,8 @@ public sealed class OsFileSystemTests : FileSystemContract, IDisposable
         Assert.True(File.ReadAllBytes(Root + "/large").AsSpan().SequenceEqual(bytes));
     }
 
-    [LinuxFact]
-    [SupportedOSPlatform("linux")]
+    [UnixFact]
+    [UnsupportedOSPlatform("windows")]
     public void Files_and_directories_get_the_permissions_asked_for()
     {
         Files.Open(Root + "/private", FileOpenMode.CreateNew, FileAccess.Write).Dispose();
@@ -70,6 +72,24 @@ public sealed class OsFileSystemTests : FileSystemContract, IDisposable
     {
         using IFile unsyncable = Files.Open("/dev/null", FileOpenMode.Existing, FileAccess.Write);
         Assert.Contains("fdatasync", Assert.Throws<IOException>(unsyncable.SyncData).Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>.NET's own sync returns as usual here, as it does after an error of the disk.</summary>
+    [UnixFact]
+    public void No_kind_of_sync_hides_a_failure()
+    {
+        const int BadDescriptor = 9;
+        using OsFile broken = new(new SafeFileHandle(int.MaxValue, ownsHandle: false), "broken", FileAccess.Write);
+        Assert.Equal(BadDescriptor, Assert.Throws<IOException>(broken.Sync).HResult);
+        Assert.Equal(BadDescriptor, Assert.Throws<IOException>(broken.SyncData).HResult);
+    }
+
+    /// <summary>A child process would keep the file's lock after the member has closed it.</summary>
+    [UnixFact]
+    public void An_open_file_is_closed_in_child_processes()
+    {
+        using IFile file = Files.Open(Root + "/a", FileOpenMode.CreateNew, FileAccess.Write);
+        Assert.False(PosixProcess.IsInherited((int)((OsFile)file).Handle.DangerousGetHandle()));
     }
 
     [Fact]
