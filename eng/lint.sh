@@ -4,11 +4,11 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# These, and ./dev, are older than this check and stay outside it.
+# These are older than this check and stay outside it.
 older=(eng/get-runtimes.sh eng/get-s3.sh tests/Tenet.Interop.Tests/Gateway/python_clients.py tests/Tenet.Interop.Tests/OtherClients/grpc_core.py)
 files() { git ls-files -z -- "$@" "${older[@]/#/:!}"; }
 
-files '*.sh' .ci/run 'packaging/deb/p*' | xargs -0 shellcheck --external-sources --severity=warning
+files '*.sh' dev .ci/run 'packaging/deb/p*' | xargs -0 shellcheck --external-sources --severity=warning
 files '*.py' | xargs -0 -r pyflakes3
 eng/lint-js.sh
 "$HOME/.cache/tenet-release/bin/actionlint" .github/workflows/*.yml
