@@ -175,6 +175,13 @@ long chart           900s  command=tests/chart/run.sh needs='native etcd azurite
 long chart-ipv6      450s  command='env NODE_IPV6=yes NODE_INTERMEDIATE_CA=yes tests/chart/run.sh update-helm five' needs='native etcd release-tools image-tools node' alone=yes \
   reads='tests/chart packaging/helm packaging/docker docs/operations/kubernetes.md'
 
+# Tenet's branches for macOS, on Linux (tests/mac/README.md).
+area mac
+gate mac-files        15s  command=tests/mac/files.sh project='Foundation Bolt' needs=compilers reads=tests/mac
+long mac-life        300s  command='tests/mac/run.sh life' project='App Ctl' needs='compilers clients firewall' reads=tests/mac
+long mac-smoke       200s  command='tests/mac/run.sh smoke' project='App Ctl' needs='compilers clients firewall' reads='tests/mac eng/smoke.sh' alone=yes
+long mac-dev         180s  command=tests/mac/dev.sh reads='tests/mac/dev.sh dev src apps :!*.md' alone=yes
+
 area field
 gate production       65s  project=Interop needs='native etcd field' tests=.Field. jit=slow
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
