@@ -6,18 +6,25 @@ namespace Tenet.Bolt;
 
 /// <summary>
 /// Brings the pages that the deletion of some keys needs into the page cache. A fault in the mapping would read 128 KiB or more around each page,
-/// which for some thousand scattered keys is the whole file.
+/// which for some thousand scattered keys is the whole file. It also counts the pages that the deletion will decode.
 /// </summary>
 internal sealed class PathPrefetch(PageSource pages, PagePrefetch prefetch, ulong root)
 {
     /// <summary>Fewer adjacent pages are read one by one.</summary>
     private const int RunPagesMin = 3;
 
+    private long _pagesLeft;
+
+    /// <summary>Stops after the leaf with which the deletion would decode <paramref name="pagesMax"/> pages.</summary>
+    /// <returns>How many of the keys it has passed, which is at least one, and the pages that their deletion decodes.</returns>
     /// <exception cref="Foundation.CorruptionException">A branch is damaged, or a page cannot be read.</exception>
-    public void Fetch(AscendingKeys keys)
+    public (int Keys, long Pages) Fetch(AscendingKeys keys, long pagesMax)
     {
-        if (root != 0 && keys.Count > 0)
-            FetchBelow(root, keys, 0, keys.Count, depth: 0);
+        if (root == 0 || keys.Count == 0)
+            return (keys.Count, 0);
+        _pagesLeft = pagesMax;
+        int end = FetchBelow(root, keys, 0, keys.Count, depth: 0);
+        return (end, pagesMax - _pagesLeft);
     }
 
     private static List<Child> ChildrenOf(PageView branch, AscendingKeys keys, int from, int to)
@@ -34,18 +41,26 @@ internal sealed class PathPrefetch(PageSource pages, PagePrefetch prefetch, ulon
         return children;
     }
 
-    private void FetchBelow(ulong id, AscendingKeys keys, int from, int to, int depth)
+    /// <returns>The first key that it has not passed.</returns>
+    private int FetchBelow(ulong id, AscendingKeys keys, int from, int to, int depth)
     {
         // Whoever copies from a leaf verifies it.
-        if (FetchPage(id).IsLeaf || depth == Tree.DepthMax)
-            return;
+        PageView page = FetchPage(id);
+        bool isOnlyFreed = page.IsLeaf && page.Count == to - from;
+        _pagesLeft -= isOnlyFreed ? 0 : 1;
+        if (page.IsLeaf || depth == Tree.DepthMax)
+            return to;
         List<Child> children = ChildrenOf(pages.Page(id), keys, from, to);
         for (int i = 0, fetched = 0; i < children.Count; i++)
         {
             if (i == fetched)
                 fetched += FetchAdjacent(children, i);
-            FetchBelow(children[i].Page, keys, children[i].From, children[i].To, depth + 1);
+            int end = FetchBelow(children[i].Page, keys, children[i].From, children[i].To, depth + 1);
+            if (_pagesLeft <= 0)
+                return end;
         }
+
+        return to;
     }
 
     /// <summary>Reads the first page of a child together with those of the next children that follow it in the file. Returns their number.</summary>
@@ -54,7 +69,7 @@ internal sealed class PathPrefetch(PageSource pages, PagePrefetch prefetch, ulon
         ulong start = children[first].Page;
         pages.ThrowIfOutside(start);
         int count = 1;
-        while (first + count < children.Count && children[first + count].Page == start + (ulong)count)
+        while (count < _pagesLeft && first + count < children.Count && children[first + count].Page == start + (ulong)count)
             count++;
         if (count >= RunPagesMin)
             prefetch.Fetch([start], (uint)count);

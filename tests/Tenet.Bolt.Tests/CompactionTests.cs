@@ -10,6 +10,7 @@ public sealed class CompactionTests
     [InlineData(1, 0.9, 4096)]
     [InlineData(7, 0.1, 1024)]
     [InlineData(100, 1.0, 16384)]
+    [InlineData(100, 0.9, 65536)]
     [InlineData(10_000, 0.5, 4096)]
     public void A_copy_holds_the_same_with_nested_buckets_and_sequences(int operationsPerCommit, double fillPercent, int pageSize)
     {

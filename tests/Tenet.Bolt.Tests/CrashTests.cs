@@ -13,6 +13,7 @@ public sealed class CrashTests
     [InlineData(1024, true, 3)]
     [InlineData(1024, false, 4)]
     [InlineData(16384, false, 5)]
+    [InlineData(65536, true, 6)]
     public void After_a_power_cut_at_any_operation_the_last_commit_is_there(int pageSize, bool noFreelistSync, ulong seed)
     {
         BoltOptions options = Databases.Options with { PageSize = pageSize, NoFreelistSync = noFreelistSync };

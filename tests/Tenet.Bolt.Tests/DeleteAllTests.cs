@@ -16,11 +16,15 @@ public sealed class DeleteAllTests
     [InlineData(2, 2_000, 0, 700)]
     [InlineData(3, 150, 0, 20_000)]
     [InlineData(4, 300, 4_040, 4_070)]
-    public void It_leaves_what_single_deletions_leave(ulong seed, int count, int valueMin, int valueMax)
+    [InlineData(5, 2_000, 0, 300, 16_384)]
+    [InlineData(6, 40, 16_328, 16_358, 16_384)]
+    [InlineData(7, 5_000, 0, 40, 65_536)]
+    [InlineData(8, 20, 65_480, 65_510, 65_536)]
+    public void It_leaves_what_single_deletions_leave(ulong seed, int count, int valueMin, int valueMax, int pageSize = PageBytes)
     {
         SeededRandom random = new(seed);
-        using BoltDatabase together = new SimFileSystem().Open();
-        using BoltDatabase singly = new SimFileSystem().Open();
+        using BoltDatabase together = new SimFileSystem().Open(Databases.Options with { PageSize = pageSize });
+        using BoltDatabase singly = new SimFileSystem().Open(Databases.Options with { PageSize = pageSize });
         for (int round = 0; round < 8; round++)
         {
             (int Key, int Bytes)[] puts = [.. Enumerable.Range(0, count).Where(_ => round % 3 == 0 || random.Chance(0.02)).Select(key => (key, random.Next(valueMin, valueMax)))];
@@ -43,6 +47,26 @@ public sealed class DeleteAllTests
             using BoltReadTransaction view = together.BeginRead();
             WriterInvariants.Check(view, "b"u8);
         }
+    }
+
+    [Theory]
+    [InlineData(4_096)]
+    [InlineData(16_384)]
+    [InlineData(65_536)]
+    public void The_prefetch_counts_the_pages_that_are_decoded_and_stops_at_its_limit(int pageSize)
+    {
+        using BoltDatabase database = new SimFileSystem().Open(Databases.Options with { PageSize = pageSize });
+
+        // One branch, and 20 leaves with 4 keys each.
+        database.Fill(80, valueBytes: pageSize / 9);
+        using BoltReadTransaction view = database.BeginRead();
+        (int, long) Fetch(IEnumerable<int> keys, long pagesMax) => view.PrefetchOf(view.Bucket("b"u8)!).Fetch(new Keys([.. keys]), pagesMax);
+        int[] twoOfEachLeaf = [.. Enumerable.Range(0, 30).Select(static i => 2 * i)];
+
+        Assert.Equal((30, 16), Fetch(twoOfEachLeaf, 100));
+        Assert.Equal((8, 5), Fetch(twoOfEachLeaf, 5));
+        Assert.Equal((2, 2), Fetch(twoOfEachLeaf, -3));
+        Assert.Equal((61, 2), Fetch(Enumerable.Range(0, 61), 5));
     }
 
     [Fact]

@@ -31,15 +31,18 @@ public sealed class PageMapTests
         }
     }
 
-    [Fact]
-    public void A_flipped_bit_in_its_directory_or_in_a_chunk_is_noticed()
+    [Theory]
+    [InlineData(PageSize)]
+    [InlineData(16_384)]
+    [InlineData(65_536)]
+    public void A_flipped_bit_in_its_directory_or_in_a_chunk_is_noticed(int pageSize)
     {
         SimFileSystem disk = new();
-        using BoltDatabase database = BoltDatabase.Open(disk, "/db", Options);
+        using BoltDatabase database = BoltDatabase.Open(disk, "/db", Options with { PageSize = pageSize });
         database.ScanPages();
         Change(database, new SeededRandom(2), valueBytesMax: 100, commits: true);
-        int directory = (int)(database.TxId % 2) * PageSize + 80;
-        int bitmap = (int)database.Map!.OwnPages.Single() * PageSize + 16;
+        int directory = (int)(database.TxId % 2) * pageSize + 80;
+        int bitmap = (int)database.Map!.OwnPages.Single() * pageSize + 16;
 
         foreach (int offset in Enumerable.Range(directory, 50).Concat(Enumerable.Range(bitmap, 4)))
         {

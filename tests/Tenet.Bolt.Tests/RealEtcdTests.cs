@@ -91,7 +91,7 @@ public sealed class RealEtcdTests : IDisposable
         SeededRandom random = new(5);
         foreach (bool noFreelistSync in (bool[])[true, false])
         {
-            foreach (int pageSize in (int[])[1024, 4096, 65536])
+            foreach (int pageSize in (int[])[1024, 4096, 16384, 65536])
             {
                 foreach (int records in (int[])[0, 1, 40, 3000])
                 {

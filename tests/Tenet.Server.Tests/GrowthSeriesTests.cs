@@ -57,7 +57,7 @@ public sealed class GrowthSeriesTests
         GrowthForecast[] forecasts = new GrowthForecast[Hours];
         for (int hour = 0; hour < Hours; hour++)
         {
-            LiveTally tally = new();
+            LiveTally tally = new(Page);
             foreach ((string key, Func<int, int> pagesAt) in keys)
                 tally.Add(Encoding.UTF8.GetBytes(key), pagesAt(hour) * Page - 100);
             series.Add(tally.Finish());

@@ -6,6 +6,15 @@ public sealed partial class Backend
     /// <summary>What a change takes on the heap beside its bytes, in the batch and in the pages of its commit.</summary>
     private const int OperationBytes = 160;
 
+    /// <summary>
+    /// The pages that a commit decodes for deletions may be so many times <see cref="BatchBytes"/>. A page of the smallest records takes about its own
+    /// size on the heap, and twice that if it is merged with a neighbour. It costs the same to delete one record of it or many.
+    /// </summary>
+    private const int DecodedFactor = 2;
+
+    /// <summary>How many more pages the deletions of the open batch may decode. At 0 or less, the next ones should wait for its commit.</summary>
+    internal long DecodedPagesLeft => Math.Max(1, DecodedFactor * BatchBytes / PageSize) - _open.DecodedPages;
+
     /// <summary>True if the open batch has used up its memory. Small records take several times their size.</summary>
     internal bool IsBatchFull => _open.Bytes + (long)_open.Operations * OperationBytes >= BatchBytes;
 

@@ -56,7 +56,9 @@ public sealed partial class Backend
     }
 
     /// <summary>Deletes records of the history, in ascending order. One thread at a time, and not while the file is replaced.</summary>
-    internal void DeleteRecords(ReadOnlySpan<StoredRevision> keys)
+    /// <param name="keys">The records.</param>
+    /// <param name="decodedPages">What <see cref="BackendRead.Load"/> has counted for them.</param>
+    internal void DeleteRecords(ReadOnlySpan<StoredRevision> keys, long decodedPages = 0)
     {
         if (keys.IsEmpty)
             return;
@@ -68,7 +70,7 @@ public sealed partial class Backend
         RecordBlocks after = before.Without(keys);
         lock (_gate)
         {
-            _open.Delete(keys);
+            _open.Delete(keys, decodedPages);
             _records?.Replace(before, after);
         }
     }

@@ -81,7 +81,7 @@ public sealed partial class Backend : IDisposable
     public int PendingOperations => _open.Operations;
 
     /// <summary>True if the open batch has reached its limit and should be sealed.</summary>
-    public bool WantsCommit => _open.Operations >= _options.BatchLimit || _open.Bytes >= BatchBytes;
+    public bool WantsCommit => _open.Operations >= _options.BatchLimit || _open.Bytes >= BatchBytes || DecodedPagesLeft <= 0;
 
     /// <summary>
     /// True if the open batch has reached its maximum while another one is still being committed. No more entries may be applied until that

@@ -81,12 +81,10 @@ public sealed class BackendRead : IDisposable
         };
     }
 
-    /// <summary>Brings the pages that the deletion of some ascending records needs into memory.</summary>
-    internal void Load(StoredRevision[] records)
-    {
-        if (_committed.Bucket(Bucket.Key) is { } stored)
-            Committed.PrefetchOf(stored).Fetch(new RecordKeys(records));
-    }
+    /// <summary>Brings the pages that the deletion of some ascending records needs into memory, until it would decode so many of them.</summary>
+    /// <returns>How many of the records that covers, which is at least one, and the pages that their deletion decodes.</returns>
+    internal (int Records, long Pages) Load(StoredRevision[] records, long pagesMax) =>
+        _committed.Bucket(Bucket.Key) is { } stored ? Committed.PrefetchOf(stored).Fetch(new RecordKeys(records), pagesMax) : (records.Length, 0);
 
     /// <summary>Gets the record of a revision, even if it was deleted since the last commit: the key index decides what exists.</summary>
     internal bool TryGetRecord(StoredRevision key, out ReadOnlySpan<byte> value)

@@ -29,6 +29,9 @@ internal sealed class WriteBatch(BatchMemory memory, int expected = 0)
     /// <summary>The size of the new records of bucket <c>key</c> in bytes.</summary>
     public long HistoryBytes { get; private set; }
 
+    /// <summary>The pages that a commit decodes for the deletions in bucket <c>key</c>.</summary>
+    public long DecodedPages { get; private set; }
+
     /// <summary>True if the batch changes more than keys and leases: members, users, alarms, versions or the state of a compaction.</summary>
     public bool HasMetadata { get; private set; }
 
@@ -47,7 +50,7 @@ internal sealed class WriteBatch(BatchMemory memory, int expected = 0)
     }
 
     /// <summary>Deletes records of bucket <c>key</c>, in ascending order.</summary>
-    public void Delete(ReadOnlySpan<StoredRevision> keys)
+    public void Delete(ReadOnlySpan<StoredRevision> keys, long decodedPages)
     {
         StoredRevision[] merged = _deleted;
         LargeArrays.Grow(ref merged, _deleted.Length + keys.Length);
@@ -55,6 +58,7 @@ internal sealed class WriteBatch(BatchMemory memory, int expected = 0)
         if (_deleted.Length > 0 && keys.Length > 0 && keys[0].CompareTo(_deleted[^1]) < 0)
             Array.Sort(merged);
         _deleted = merged;
+        DecodedPages += decodedPages;
         Count(keys.Length, keys.Length * (long)Mvcc.Revision.TombstoneKeyLength);
     }
 

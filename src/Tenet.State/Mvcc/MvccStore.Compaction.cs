@@ -76,8 +76,8 @@ public sealed partial class MvccStore
     }
 
     /// <summary>
-    /// Compacts about <paramref name="limit"/> keys or records. Does nothing while the backend is being defragmented. Removed records
-    /// disappear from the file with the next commit. Any thread, but only one at a time.
+    /// Compacts about <paramref name="limit"/> keys or records, or fewer if the backend then wants a commit. Does nothing while the backend
+    /// is being defragmented. Removed records disappear from the file with the next commit. Any thread, but only one at a time.
     /// </summary>
     /// <returns>True if work remains. It may have to wait because a reader still needs the data.</returns>
     public bool RunCompactionBatch(int limit)
@@ -192,12 +192,14 @@ public sealed partial class MvccStore
 
         // The commit needs these pages. Reading them here makes a slow disk delay the compaction instead of the writes of clients.
         // Damage is found here too, before anything has changed.
+        int count;
+        long pages;
         using (BackendRead read = _backend.OpenRead())
-            read.Load(records);
-        _backend.DeleteRecords(records);
-        job.OnDeleted(records.Length);
-        Volatile.Write(ref _prunedBytes, job.HasDeletions ? (long)((double)_prunedBytes * job.RecordsLeft / (job.RecordsLeft + records.Length)) : 0);
-        Interlocked.Add(ref _recordsCompacted, records.Length);
+            (count, pages) = read.Load(records, _backend.DecodedPagesLeft);
+        _backend.DeleteRecords(records.AsSpan(0, count), pages);
+        job.OnDeleted(count);
+        Volatile.Write(ref _prunedBytes, job.HasDeletions ? (long)((double)_prunedBytes * job.RecordsLeft / (job.RecordsLeft + count)) : 0);
+        Interlocked.Add(ref _recordsCompacted, count);
     }
 
     internal (Revision Revision, bool Tombstone) ReadStoredRevision(ReadOnlySpan<byte> key) =>

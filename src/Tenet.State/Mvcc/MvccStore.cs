@@ -168,6 +168,8 @@ public sealed partial class MvccStore : IDisposable
         return record;
     }
 
+    internal int PageSize => _backend.PageSize;
+
     /// <summary>Same as <see cref="LoadRecord"/>, optimised for many records in a row.</summary>
     internal ReadOnlySpan<byte> LoadNextRecord(BackendRead read, Revision revision, int triesMax = 1)
     {

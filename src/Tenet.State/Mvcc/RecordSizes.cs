@@ -14,7 +14,6 @@ internal sealed class RecordSizes
     public const int RecordBytes = 18;
 
     private const int RunRecords = 4_096;
-    private const int PageBytes = 4_096;
     private const int StepBytes = 256 * 1024;
 
     private readonly List<Run> _runs = [];
@@ -67,7 +66,7 @@ internal sealed class RecordSizes
         for (int records = 0; records < MvccStore.SliceKeys && bytes < StepBytes && heads.TryPeek(out Run? run, out _); records++)
         {
             // Passing over a page of small records costs less than a search.
-            int triesMax = Math.Clamp(PageBytes / (size + 1), 1, 16);
+            int triesMax = Math.Clamp(store.PageSize / (size + 1), 1, 16);
             run.Head.Size = size = store.LoadNextRecord(read, run.Head.Revision, triesMax).Length;
             bytes += size;
             _ = run.MoveNext() ? heads.DequeueEnqueue(run, run.Head.Place) : heads.Dequeue();

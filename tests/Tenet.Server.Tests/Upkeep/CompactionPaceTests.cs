@@ -1,4 +1,8 @@
+using Google.Protobuf;
+using Tenet.Bolt;
+using Tenet.Foundation.Files.Simulation;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Apply;
 using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests.Upkeep;
@@ -45,5 +49,34 @@ public sealed class CompactionPaceTests
         member.RunFor(rest);
 
         Assert.Equal(expected, member.Member.Engine.Data.Store.RecordsCompacted - before);
+    }
+
+    [Theory]
+    [InlineData(4_096)]
+    [InlineData(16_384)]
+    [InlineData(65_536)]
+    public void A_compaction_waits_for_the_commit_of_as_many_pages_as_the_memory_limit_allows(int pageSize)
+    {
+        SimFileSystem disk = new();
+        disk.CreateDirectory(Path.GetDirectoryName(TestMember.Options.BackendPath)!);
+        BoltDatabase.Open(disk, TestMember.Options.BackendPath, new BoltOptions { PageSize = pageSize }).Dispose();
+        using TestMember member = TestMember.Started(disk, static options => options with { MemoryLimit = MemoryPlan.LimitMin });
+        MemberData data = member.Member.Engine.Data;
+        long pagesMax = 2 * data.Memory.Plan.BatchBytes / pageSize;
+
+        // Each page has a record that stays, and one that goes.
+        RequestOp Put(string key, int bytes) => new() { RequestPut = new() { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFrom(new byte[bytes]) } };
+        for (int page = 0; page <= 3 * pagesMax / 2; page++)
+            member.Run(member.Member.Kv.Txn(new TxnRequest { Success = { Put($"k{page}", pageSize * 6 / 10), Put("changed", pageSize / 5) } }, member.Call));
+        member.RunFor(TimeSpan.FromSeconds(10));
+
+        member.Stalled = "commit";
+        member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = data.Store.CurrentRevision }, member.Call));
+        member.RunFor(TimeSpan.FromSeconds(2));
+        Assert.InRange(data.Store.RecordsCompacted, pagesMax * 9 / 10, pagesMax);
+
+        member.Stalled = null;
+        member.RunUntil(() => !data.Store.HasCompactionWork);
+        Assert.Equal((3 * pagesMax / 2, pageSize), (data.Store.RecordsCompacted, data.Backend.PageSize));
     }
 }

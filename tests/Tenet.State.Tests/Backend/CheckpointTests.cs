@@ -22,10 +22,12 @@ public sealed class CheckpointTests
     private readonly SimFileSystem _disk = StoreFixture.NewDisk();
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void It_follows_writes_compactions_and_defragmentations_and_stays_small(ulong seed)
+    [InlineData(1, 4_096)]
+    [InlineData(2, 16_384)]
+    [InlineData(3, 65_536)]
+    public void It_follows_writes_compactions_and_defragmentations_and_stays_small(ulong seed, int pageSize)
     {
+        BoltDatabase.Open(_disk, StoreFixture.Path, new BoltOptions { PageSize = pageSize }).Dispose();
         SeededRandom random = new(seed);
         Fill(_disk, seed);
         for (int life = 0; life < 6; life++)

@@ -13,11 +13,13 @@ public class CrashTests
     private const int Entries = 120;
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void Replaying_the_log_after_a_crash_gives_the_same_history(ulong seed)
+    [InlineData(1, 4_096)]
+    [InlineData(2, 4_096)]
+    [InlineData(3, 16_384)]
+    [InlineData(4, 65_536)]
+    public void Replaying_the_log_after_a_crash_gives_the_same_history(ulong seed, int pageSize)
     {
-        var files = StoreFixture.NewDisk();
+        var files = StoreFixture.NewDisk(pageSize);
         CrashEverywhere crashes = new(files, seed);
         List<(uint Hash, long Revision)> expected = [];
         using (StoreFixture store = new(files))

@@ -18,11 +18,13 @@ public class RandomHistoryTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void The_store_answers_as_the_model_does(ulong seed)
+    [InlineData(7, 16_384)]
+    [InlineData(8, 65_536)]
+    public void The_store_answers_as_the_model_does(ulong seed, int pageSize = 4_096)
     {
         SeededRandom random = new(seed);
         NaiveHistory model = new();
-        StoreFixture store = new(options: new BackendOptions { BatchLimit = 7 });
+        StoreFixture store = new(StoreFixture.NewDisk(pageSize), options: new BackendOptions { BatchLimit = 7 });
         try
         {
             for (int step = 0; step < 400; step++)
@@ -44,14 +46,14 @@ public class RandomHistoryTests
     }
 
     [Fact]
-    public void How_writes_are_batched_changes_nothing_that_can_be_seen()
+    public void How_writes_are_batched_and_paged_changes_nothing_that_can_be_seen()
     {
         HashSet<(uint Kv, uint All, long Revision)> results = new();
-        foreach (int limit in new[] { 1, 3, 50, 10_000 })
+        foreach ((int limit, int pageSize) in new[] { (1, 4_096), (3, 4_096), (50, 4_096), (10_000, 4_096), (50, 16_384), (50, 65_536) })
         {
             SeededRandom random = new(77);
             NaiveHistory model = new();
-            using StoreFixture store = new(options: new BackendOptions { BatchLimit = limit });
+            using StoreFixture store = new(StoreFixture.NewDisk(pageSize), options: new BackendOptions { BatchLimit = limit });
             for (int step = 0; step < 300; step++)
             {
                 Act(random, store, model);
@@ -93,13 +95,15 @@ public class RandomHistoryTests
     }
 
     [Theory]
-    [InlineData(1, 10, 1_100)]
-    [InlineData(3, 10, 1_100)]
-    [InlineData(3, 4_000, 20)]
+    [InlineData(1, 10, 1_100, 4_096)]
+    [InlineData(3, 10, 1_100, 4_096)]
+    [InlineData(3, 4_000, 20, 4_096)]
+    [InlineData(3, 4_000, 20, 16_384)]
+    [InlineData(3, 10, 1_100, 65_536)]
     [Trait("Run", "Long")]
-    public void Large_transactions_come_back_whole_in_bounded_parts(int threads, int keyLength, int transactions)
+    public void Large_transactions_come_back_whole_in_bounded_parts(int threads, int keyLength, int transactions, int pageSize)
     {
-        using StoreFixture store = new();
+        using StoreFixture store = new(StoreFixture.NewDisk(pageSize));
         for (int i = 0; i < transactions; i++)
         {
             IEnumerable<string> keys = Enumerable.Range(0, 128).Select(j => $"{j:d3}/{i:d4}".PadRight(keyLength, '.'));

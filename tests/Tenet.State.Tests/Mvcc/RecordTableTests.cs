@@ -34,10 +34,12 @@ public class RecordTableTests
     [InlineData(2, 4)]
     [InlineData(3, 30)]
     [InlineData(4, 900)]
-    public void The_hash_from_memory_equals_that_of_the_file_in_every_phase_of_compactions(ulong seed, int keys)
+    [InlineData(5, 300, 16_384)]
+    [InlineData(6, 300, 65_536)]
+    public void The_hash_from_memory_equals_that_of_the_file_in_every_phase_of_compactions(ulong seed, int keys, int pageSize = PageBytes)
     {
         SeededRandom random = new(seed);
-        StoreFixture store = new();
+        StoreFixture store = new(StoreFixture.NewDisk(pageSize));
         for (int step = 0; step < 300; step++)
         {
             for (int i = random.Next(2 + keys / 30); i > 0; i--)

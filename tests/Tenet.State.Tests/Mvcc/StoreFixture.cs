@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Tenet.Bolt;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Protocol.Etcdserverpb;
@@ -37,6 +38,14 @@ internal sealed class StoreFixture : IDisposable
         SimFileSystem files = new();
         files.CreateDirectory("/snap");
         files.SyncDirectory("/");
+        return files;
+    }
+
+    /// <summary>A disk with an empty database from a machine with such pages.</summary>
+    public static SimFileSystem NewDisk(int pageSize)
+    {
+        SimFileSystem files = NewDisk();
+        BoltDatabase.Open(files, Path, new BoltOptions { PageSize = pageSize }).Dispose();
         return files;
     }
 

@@ -15,8 +15,8 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     /// <summary>The pages that one commit copies may take one part in so many of the space that is left on the disk.</summary>
     private const int DiskParts = 8;
 
-    /// <summary>A commit decodes each page that it changes, so a deleted record takes far more memory than its place in the batch.</summary>
-    private const int DecodedBytes = 1024;
+    /// <summary>An ample share of the batch for a deleted record. The backend counts the pages that its deletion decodes.</summary>
+    private const int DeletionBytes = 1024;
 
     /// <summary>A short step still deletes this many records for each new one, so that the compaction gains on the writers.</summary>
     private const int CatchUpFactor = 2;
@@ -44,7 +44,7 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
             (long records, long length) = data.Backend.Records.All().Total;
             long pageBytes = data.Backend.PageSize + 2 * length / Math.Max(1, records);
             long fitDisk = (meter.Disk.Capacity - data.Backend.Expected.InUse) / DiskParts / pageBytes;
-            return Math.Clamp(fitDisk, 1, data.Memory.Plan.BatchBytes / DecodedBytes);
+            return Math.Clamp(fitDisk, 1, data.Memory.Plan.BatchBytes / DeletionBytes);
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     {
         _recordsAfterStep = data.Backend.Records.All().Total.Records;
         _uncommitted += records;
-        if (_uncommitted >= RecordsPerCommit)
+        if (_uncommitted >= RecordsPerCommit || data.Backend.DecodedPagesLeft <= 0)
             (_committed, _uncommitted) = (commits.CommitAsync(), 0);
     }
 

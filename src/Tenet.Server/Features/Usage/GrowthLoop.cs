@@ -21,7 +21,7 @@ internal sealed class GrowthLoop(LocalMember member, MemberData data, SpaceMeter
     private readonly GrowthSeries _series = new();
     private long _sampleAt = member.Clock.GetTimestamp() + member.Clock.TimestampsOf(TimeSpan.FromMinutes(1));
     private long _stepAt;
-    private LiveTally _tally = new();
+    private LiveTally _tally = new(data.Backend.PageSize);
     private byte[]? _next;
     private volatile GrowthForecast _forecast = new();
 
@@ -58,7 +58,7 @@ internal sealed class GrowthLoop(LocalMember member, MemberData data, SpaceMeter
         }
         catch (ViewRevokedException)
         {
-            (_tally, _next) = (new(), null);
+            (_tally, _next) = (new(data.Backend.PageSize), null);
             return false;
         }
     }
@@ -74,7 +74,7 @@ internal sealed class GrowthLoop(LocalMember member, MemberData data, SpaceMeter
 
         _sampleAt += _interval;
         _series.Add(_tally.Finish());
-        _tally = new();
+        _tally = new(data.Backend.PageSize);
         _forecast = _series.Forecast(data.Quota.Bytes < 0 ? null : data.Quota.Bytes, space.Disk.IsKnown ? space.Disk.Limit : null);
     }
 }

@@ -7,13 +7,12 @@ namespace Tenet.Server.Features.Usage;
 /// Makes a <see cref="LiveSample"/> of keys that come in order. Unlike <see cref="SpaceTally"/> it ranks prefixes of all depths together, so that samples stay
 /// comparable when other keys appear.
 /// </summary>
-internal sealed class LiveTally
+internal sealed class LiveTally(int pageSize)
 {
     private const int PrefixesMax = 32;
     private const int DepthMax = 4;
     private const int NameBytesMax = 128;
 
-    private const int PageBytes = 4096;
     private const int PageHeaderBytes = 16;
     private const int RecordOverheadBytes = 33;
 
@@ -47,12 +46,12 @@ internal sealed class LiveTally
     }
 
     /// <summary>What a record takes among others of its size. A leaf is filled to nine tenths, has at least two records, and takes whole pages.</summary>
-    private static long PageShareOf(int recordBytes)
+    private long PageShareOf(int recordBytes)
     {
         long bytes = recordBytes + RecordOverheadBytes;
-        long records = Math.Max(2, (PageBytes * 9 / 10 - PageHeaderBytes) / bytes);
-        long pages = (PageHeaderBytes + records * bytes + PageBytes - 1) / PageBytes;
-        return pages * PageBytes / records;
+        long records = Math.Max(2, (pageSize * 9 / 10 - PageHeaderBytes) / bytes);
+        long pages = (PageHeaderBytes + records * bytes + pageSize - 1) / pageSize;
+        return pages * pageSize / records;
     }
 
     private void CloseLongerThan(int length)

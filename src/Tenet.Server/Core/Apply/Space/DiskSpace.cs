@@ -13,7 +13,7 @@ internal sealed record DiskSpace(long Capacity, long Free)
 
     private const long ReserveMin = 4 << 20;
     private const long ReserveMax = 64 << 20;
-    private const long EmptyBytes = 64 << 10;
+    private const long EmptyPages = 16;
     private const long Endless = long.MaxValue / 16;
 
     /// <summary>For a file system that does not tell its free space.</summary>
@@ -55,7 +55,7 @@ internal sealed record DiskSpace(long Capacity, long Free)
     public bool IsExhausted => IsLogFull || Free < Reserve / 4;
 
     /// <summary>True if even an empty database would not leave the reserve free.</summary>
-    public bool IsTooSmall => Capacity - Reserve < EmptyBytes;
+    public bool IsTooSmall(int pageSize) => Capacity - Reserve < EmptyPages * pageSize;
 
     /// <summary>The next measurement.</summary>
     /// <param name="fileBytes">The size of the database's file.</param>

@@ -65,7 +65,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
             return [(SpaceSteps.Repair, "The database is damaged, so it is neither compacted nor defragmented. Repair this member first.")];
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsLogKept)
             return [(SpaceSteps.Raise, "Old log segments stay, because `--max-wals` is 0. Set it, or enlarge the disk.")];
-        if (limit.Name == SpaceLimits.Disk && (Facts.Disk.IsExhausted || Facts.Disk.IsTooSmall))
+        if (limit.Name == SpaceLimits.Disk && (Facts.Disk.IsExhausted || Facts.Disk.IsTooSmall(Facts.PageSize)))
             return [.. ForExhaustedDisk()];
         long live = limit.Used - limit.History - limit.Parts.Gaps;
         if (Facts.IsCompacting && live < NearBytes)

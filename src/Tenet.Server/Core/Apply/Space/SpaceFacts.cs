@@ -25,6 +25,8 @@ internal sealed record SpaceFacts
 
     public long FileBytes { get; init; }
 
+    public int PageSize { get; init; }
+
     /// <summary>The free pages that the last defragmentation has left. Another would leave them too.</summary>
     public long FreshFreeBytes { get; init; }
 

@@ -109,6 +109,7 @@ internal sealed class SpaceMeter(LocalMember member, IEngineView state, MemberDa
             HasOwnAlarm = HasOwnAlarm,
             QuotaBytes = data.Quota.Bytes,
             CountsFreePages = member.Options.QuotaMode == QuotaMode.File,
+            PageSize = data.Backend.PageSize,
             FileBytes = data.Sizes.Size - ExemptPageBytes,
             FreshFreeBytes = Volatile.Read(ref _freshFreeBytes),
             Pages = PageParts(history, Volatile.Read(ref _falseGaps)),
