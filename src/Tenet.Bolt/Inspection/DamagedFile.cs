@@ -11,12 +11,11 @@ internal sealed record FoundState(ulong Root, byte[]? Note);
 internal sealed class DamagedFile
 {
     private const int SectorBytes = 512;
-    private const int UsualPageBytes = 4096;
     private const int NodeBytesMax = 1 << 30;
     private const int DepthMax = 64;
 
-    /// <summary>Other damage looks like one flipped bit with a chance of the page's bits in 2^32. That is too much for larger pages.</summary>
-    private const int CorrectedBytesMax = 16 << 10;
+    /// <summary>A value can look like the header of a page. So many headers settle the size.</summary>
+    private const int HeadersEnough = 64;
 
     private readonly IFile? _file;
     private readonly long _length;
@@ -33,7 +32,7 @@ internal sealed class DamagedFile
                 metas.Add(meta);
         }
 
-        _pageBytes = metas.Count > 0 ? metas[0].PageSize : UsualPageBytes;
+        _pageBytes = metas.Count > 0 ? metas[0].PageSize : PageBytesByHeaders();
         States = [.. metas.OrderByDescending(static meta => meta.TxId).Select(meta => new FoundState(meta.Root, NoteOf(meta)))];
     }
 
@@ -88,6 +87,23 @@ internal sealed class DamagedFile
         return page.Trust == Trust.Damaged ? below.Append(FoundPage.Lost) : below;
     }
 
+    /// <summary>A page begins with its number, so its place tells the size. Without any page, no size finds one.</summary>
+    private int PageBytesByHeaders()
+    {
+        Dictionary<long, int> headers = new() { [Meta.PageSizeMin] = 0 };
+        for (long at = 0; at < _length && !headers.ContainsValue(HeadersEnough); at += Meta.PageSizeMin)
+        {
+            PageHeader header = PageHeader.Read(Read(at, PageHeader.Bytes, out _));
+            if (header is not { Id: >= 2, Flags: PageFlags.Leaf or PageFlags.Branch } || (ulong)at % header.Id != 0)
+                continue;
+            long size = (long)((ulong)at / header.Id);
+            if (size is >= Meta.PageSizeMin and <= Meta.PageSizeMax && long.IsPow2(size))
+                headers[size] = headers.GetValueOrDefault(size) + 1;
+        }
+
+        return (int)headers.MaxBy(static each => each.Value).Key;
+    }
+
     private bool Holds(ulong id) => id >= 2 && id < (ulong)(_length / _pageBytes);
 
     private PageHeader HeaderOf(ulong id) => PageHeader.Read(Read((long)id * _pageBytes, PageHeader.Bytes, out _));
@@ -98,11 +114,10 @@ internal sealed class DamagedFile
         long claimed = (HeaderOf(id).Overflow + 1L) * _pageBytes;
         byte[] bytes = Read(offset, claimed <= Math.Min(NodeBytesMax, _length - offset) ? (int)claimed : _pageBytes, out bool isWhole);
         bool fits = PageChecksum.Fits(bytes);
-        isCorrected = !fits && isWhole && PageChecksum.TryCorrect(bytes);
-        FoundPage page = FoundPage.Parse(bytes, fits || isCorrected);
-        if (PageHeader.Read(bytes).Id != id || !(isWhole || fits))
-            return page.AtBest(Trust.Damaged);
-        return isCorrected && bytes.Length > CorrectedBytesMax ? page.AtBest(Trust.Unchecked) : page;
+        FoundPage? corrected = !fits && isWhole ? FoundPage.Correct(bytes) : null;
+        isCorrected = corrected is not null;
+        FoundPage page = corrected ?? FoundPage.Parse(bytes, fits);
+        return PageHeader.Read(bytes).Id == id && (isWhole || fits) ? page : page.AtBest(Trust.Damaged);
     }
 
     private byte[]? NoteOf(in Meta meta) => PageMap.NoteIn(Read((long)(meta.TxId % 2) * meta.PageSize, meta.PageSize, out _), meta);

@@ -22,7 +22,31 @@ internal readonly record struct FoundItem(ReadOnlyMemory<byte> Key, ReadOnlyMemo
 /// <summary>What can be read of a branch or a leaf.</summary>
 internal sealed record FoundPage(Trust Trust, bool IsLeaf, IReadOnlyList<FoundItem> Items)
 {
+    /// <summary>Other damage looks like one flipped bit among so many bytes with a chance of their bits in 2^32. That is too much for more bytes.</summary>
+    public const int CorrectedBytesMax = 16 << 10;
+
     public static readonly FoundPage Lost = new(Trust.Damaged, IsLeaf: true, []);
+
+    /// <summary>True if it is unchecked only because it has too many bytes to believe a correction. A small part of them can be believed.</summary>
+    public bool IsOnlyTooLarge { get; private init; }
+
+    /// <summary>Corrects one flipped bit, and reads the page.</summary>
+    /// <returns>Null if the checksum names no bit.</returns>
+    public static FoundPage? Correct(byte[] bytes)
+    {
+        ReadOnlyMemory<byte> content = bytes.AsMemory(..^PageChecksum.Bytes);
+        bool wasMalformed = Parse(content, fitsChecksum: false).Trust == Trust.Damaged;
+        if (!PageChecksum.TryCorrect(bytes))
+            return null;
+        FoundPage page = Parse(content, fitsChecksum: false);
+        if (page.Trust == Trust.Damaged)
+            return page;
+
+        // A wrong correction would not mend the form of a page. The children of a branch confirm its elements.
+        bool isConfirmed = wasMalformed || !page.IsLeaf;
+        bool isSmall = page.Items.Sum(static item => item.Key.Length + item.Value.Length) <= CorrectedBytesMax;
+        return isConfirmed || isSmall ? page with { Trust = Trust.Sound } : page with { IsOnlyTooLarge = true };
+    }
 
     /// <summary>Every writer puts the data of the elements one after the other, and only a checksum or zeros behind them.</summary>
     public static FoundPage Parse(ReadOnlyMemory<byte> bytes, bool fitsChecksum)
@@ -53,5 +77,5 @@ internal sealed record FoundPage(Trust Trust, bool IsLeaf, IReadOnlyList<FoundIt
         }
     }
 
-    public FoundPage AtBest(Trust trust) => trust > Trust ? this with { Trust = trust } : this;
+    public FoundPage AtBest(Trust trust) => trust == Trust.Sound || trust < Trust ? this : this with { Trust = trust, IsOnlyTooLarge = false };
 }

@@ -39,6 +39,7 @@ internal sealed class FoundHistory(FoundDatabase database, IFile spool)
         GapFinder unread = new(database.WholeAfter, Trust.Unchecked);
         foreach (FoundPage leaf in database.Leaves(Bucket.Key))
         {
+            Trust ofNames = TrustInNames(leaf);
             foreach (FoundItem item in leaf.Items.Count == 0 && leaf.Trust != Trust.Sound ? [default] : leaf.Items)
             {
                 StoredRevision? key = KeyOf(item);
@@ -46,7 +47,7 @@ internal sealed class FoundHistory(FoundDatabase database, IFile spool)
                 // A commit that did not finish may have reused a page of the state before the last.
                 if (revision > 0 && key?.Revision.Main > revision)
                     key = null;
-                unsound.Add(key?.Revision, leaf.Trust);
+                unsound.Add(key?.Revision, ofNames);
                 unread.Add(key?.Revision, leaf.Trust);
                 if (key is not null)
                     Records.Add(Spool(key.Value, item.Value.Span, leaf.Trust));
@@ -89,6 +90,13 @@ internal sealed class FoundHistory(FoundDatabase database, IFile spool)
         byte[] value = new byte[record.Row.Length - record.Row.Key.KeyLength];
         spool.Read(value, record.Offset);
         return RecordRow.Of(record.Row.Key, value) == record.Row ? value : throw new IOException($"{spool.Path} has changed since it was written. Write the snapshot to another disk");
+    }
+
+    /// <summary>A record changes no other key than the one that it names. So a leaf whose names can be believed is no gap, whatever its values are.</summary>
+    private static Trust TrustInNames(FoundPage leaf)
+    {
+        static int BytesOf(FoundItem item) => KeyValueRecord.TryRead(item.Value.Span, out KeyValueFields fields) ? fields.Key.Length : item.Value.Length;
+        return leaf.IsOnlyTooLarge && leaf.Items.Sum(BytesOf) <= FoundPage.CorrectedBytesMax ? Trust.Sound : leaf.Trust;
     }
 
     /// <returns>Null if no version writes such a record. An empty one is that of a raised revision.</returns>

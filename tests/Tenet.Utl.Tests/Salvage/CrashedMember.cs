@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
+using Tenet.Bolt;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Authpb;
@@ -30,7 +31,6 @@ internal sealed record Salvaged(int ExitCode, string[] Lost, string[] Doubtful, 
 /// <summary>A member that lives, crashes, is damaged and is salvaged. An undamaged twin gives the truth.</summary>
 internal sealed class CrashedMember
 {
-    public const int PageBytes = 4096;
     public const string CheckpointPath = SampleMember.Root + "/member/checkpoint";
 
     public static readonly string Database = SampleMember.Directory.Database;
@@ -38,9 +38,12 @@ internal sealed class CrashedMember
 
     private readonly Journal _journal = new();
 
-    public CrashedMember(Evidence evidence, Action<CrashedMember> live)
+    public CrashedMember(Evidence evidence, Action<CrashedMember> live, int pageBytes = 4_096)
     {
+        PageBytes = pageBytes;
         SimFileSystem twin = new();
+        twin.CreateDirectory(SampleMember.Directory.Snapshots);
+        BoltDatabase.Open(twin, Database, new BoltOptions { PageSize = pageBytes }).Dispose();
         using (Member = new SampleMember(twin, evidence.HasFlag(Evidence.Checkpoint) ? WithCheckpoint : null))
         {
             Member.Found();
@@ -59,6 +62,8 @@ internal sealed class CrashedMember
         if (evidence.HasFlag(Evidence.Journal))
             new JournalFile(Files, SampleMember.Directory.Member, SampleMember.Cluster).Rewrite(_journal.Take(isWhole: true), new(Member.Index, SampleMember.Term, Member.Index, Member.Index));
     }
+
+    public int PageBytes { get; }
 
     public SampleMember Member { get; }
 
@@ -86,7 +91,7 @@ internal sealed class CrashedMember
         Do(new() { AuthRoleGrantPermission = new() { Name = "app", Perm = new() { PermType = Permission.Types.Type.Readwrite, Key = Bytes("k1"), RangeEnd = Bytes("k5") } } });
         foreach (string user in Enumerable.Range(0, 9).Select(static i => $"u{i}").Append(AuthView.Root))
         {
-            Do(new() { AuthUserAdd = new() { Name = user, HashedPassword = Convert.ToBase64String(Encoding.ASCII.GetBytes($"hash of {user}".PadRight(700))) } });
+            Do(new() { AuthUserAdd = new() { Name = user, HashedPassword = Convert.ToBase64String(Encoding.ASCII.GetBytes($"hash of {user}".PadRight(700 * PageBytes / 4_096))) } });
             Do(new() { AuthUserGrantRole = new() { User = user, Role = user == AuthView.Root ? user : "app" } });
         }
 
@@ -109,7 +114,7 @@ internal sealed class CrashedMember
     });
 
     /// <summary>Makes the database one that etcd wrote.</summary>
-    public void RemoveChecksums() => Change(Database, static bytes =>
+    public void RemoveChecksums() => Change(Database, bytes =>
     {
         for (int end = PageBytes; end <= bytes.Length; end += PageBytes)
         {

@@ -13,30 +13,36 @@ public sealed class RandomDamageTests
 {
     private const int SectorBytes = 512;
 
-    [Fact]
-    public Task A_salvage_passes_nothing_wrong_and_hides_no_loss() => RunAsync(Environment.GetEnvironmentVariable("TENET_SALVAGE_SEEDS") ?? "1-25");
+    [Theory]
+    [InlineData(4_096, "1-25")]
+    [InlineData(16_384, "1-4")]
+    [InlineData(65_536, "1-2")]
+    public Task A_salvage_passes_nothing_wrong_and_hides_no_loss(int pageBytes, string seeds) => RunAsync(pageBytes, Environment.GetEnvironmentVariable("TENET_SALVAGE_SEEDS") ?? seeds);
 
-    [Fact]
+    [Theory]
+    [InlineData(4_096, "26-1500")]
+    [InlineData(16_384, "1501-1750")]
+    [InlineData(65_536, "1751-1900")]
     [Trait("Run", "Long")]
-    public Task That_holds_for_many_seeds() => RunAsync("26-1500");
+    public Task That_holds_for_many_seeds(int pageBytes, string seeds) => RunAsync(pageBytes, seeds);
 
-    private static async Task RunAsync(string seeds)
+    private static async Task RunAsync(int pageBytes, string seeds)
     {
         int[] range = [.. seeds.Split('-').Select(static seed => int.Parse(seed, CultureInfo.InvariantCulture))];
         List<string> failures = [];
         for (int seed = range[0]; seed <= range[^1] && failures.Count < 5; seed++)
         {
-            if (await Record.ExceptionAsync(() => RunAsync(new Random(seed))) is { } failure)
+            if (await Record.ExceptionAsync(() => RunAsync(pageBytes, new Random(seed))) is { } failure)
                 failures.Add($"seed {seed}: {failure}");
         }
 
         Assert.True(failures.Count == 0, string.Join('\n', failures));
     }
 
-    private static async Task RunAsync(Random random)
+    private static async Task RunAsync(int pageBytes, Random random)
     {
         Evidence evidence = (Evidence)random.Next(4) | (random.Next(6) == 0 ? Evidence.WholeLog : Evidence.None);
-        CrashedMember member = new(evidence, each => Live(each, random));
+        CrashedMember member = new(evidence, each => Live(each, random), pageBytes);
         if (random.Next(4) == 0)
             Array.ForEach(member.Files.Segments()[..random.Next(member.Files.Segments().Length / 2)], member.Files.DeleteFile);
         if (random.Next(12) == 0)
@@ -149,11 +155,12 @@ public sealed class RandomDamageTests
 
     private static void DamageDatabase(CrashedMember member, Random random) => member.Change(Database, bytes =>
     {
-        int pages = Math.Max(1, bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / PageBytes + 1);
-        int page = random.Next(pages) * PageBytes;
+        int pageBytes = member.PageBytes;
+        int pages = Math.Max(1, bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / pageBytes + 1);
+        int page = random.Next(pages) * pageBytes;
 
         // Headers, revisions and names are at the beginning of a page.
-        int at = page + random.Next(random.Next(2) == 0 ? 200 : PageBytes - 8);
+        int at = page + random.Next(random.Next(2) == 0 ? 200 : pageBytes - 8);
         switch (random.Next(7))
         {
             case 0:
@@ -163,13 +170,13 @@ public sealed class RandomDamageTests
                 random.NextBytes(bytes.AsSpan(at, random.Next(1, 8)));
                 break;
             case 3:
-                Array.Clear(bytes, page + random.Next(8) * SectorBytes, SectorBytes);
+                Array.Clear(bytes, page + random.Next(pageBytes / SectorBytes) * SectorBytes, SectorBytes);
                 break;
             case 4:
-                Array.Clear(bytes, page, Math.Min(bytes.Length - page, random.Next(1, 4) * PageBytes));
+                Array.Clear(bytes, page, Math.Min(bytes.Length - page, random.Next(1, 4) * pageBytes));
                 break;
             case 5:
-                Array.Copy(bytes, random.Next(pages) * PageBytes, bytes, page, PageBytes);
+                Array.Copy(bytes, random.Next(pages) * pageBytes, bytes, page, pageBytes);
                 break;
             default:
                 member.Disk.Places.Add((Database, at));

@@ -9,8 +9,16 @@ using static Tenet.Utl.Tests.Salvage.CrashedMember;
 
 namespace Tenet.Utl.Tests.Salvage;
 
+public sealed class SalvageWith4KiBPagesTests() : SalvageTests(4_096);
+
+[Trait("Run", "Long")]
+public sealed class SalvageWith16KiBPagesTests() : SalvageTests(16_384);
+
+[Trait("Run", "Long")]
+public sealed class SalvageWith64KiBPagesTests() : SalvageTests(65_536);
+
 /// <summary>How much a salvage saves after each kind of damage.</summary>
-public sealed class SalvageTests
+public abstract class SalvageTests(int pageBytes)
 {
     [Theory]
     [InlineData("newest", 0)]
@@ -19,7 +27,8 @@ public sealed class SalvageTests
     [InlineData("authEnabled", 11)]
     public async Task One_flipped_bit_in_a_value_a_name_a_revision_or_a_switch_costs_nothing(string text, int offset)
     {
-        CrashedMember member = new(Evidence.None, Live);
+        // FlippedBitTests has the pages that are too large for that.
+        CrashedMember member = Crashed(pageBytes > 16_384 ? Evidence.Checkpoint : Evidence.None, Live);
         foreach (Match place in Regex.Matches(System.Text.Encoding.Latin1.GetString(member.Files.ReadFile(Database)), text))
             member.Files.FlipBit(Database, place.Index + offset, 0);
         Assert.Contains("one flipped bit", (await CompleteAsync(member)).Said, StringComparison.Ordinal);
@@ -31,7 +40,7 @@ public sealed class SalvageTests
     [InlineData(Evidence.None, "", "a b victim", true)]
     public async Task The_older_value_of_a_key_whose_newest_record_is_lost_stays_out(Evidence evidence, string lost, string doubtful, bool hasUnnamed)
     {
-        CrashedMember member = new(evidence, Live);
+        CrashedMember member = Crashed(evidence, Live);
         member.Wipe("newest");
         Salvaged saved = await member.SalvageAsync();
         Assert.Equal((2, lost, doubtful, hasUnnamed), (saved.ExitCode, string.Join(' ', saved.Lost), string.Join(' ', saved.Doubtful), saved.HasUnnamed));
@@ -41,7 +50,7 @@ public sealed class SalvageTests
     [Fact]
     public async Task A_start_that_meets_damage_leaves_the_checkpoint_for_the_salvage()
     {
-        CrashedMember member = new(Evidence.Checkpoint, Live);
+        CrashedMember member = Crashed(Evidence.Checkpoint, Live);
         member.Wipe("newest");
         using (Backend running = Backend.Open(member.Files, Database, WithCheckpoint))
             running.DropCheckpoint("damage");
@@ -53,7 +62,7 @@ public sealed class SalvageTests
     public async Task A_checkpoint_of_an_earlier_state_confirms_nothing()
     {
         byte[] stale = [];
-        CrashedMember member = new(Evidence.Checkpoint, each =>
+        CrashedMember member = Crashed(Evidence.Checkpoint, each =>
         {
             Live(each);
             stale = each.Member.Files.ReadFile(CheckpointPath);
@@ -68,7 +77,7 @@ public sealed class SalvageTests
     [Fact]
     public async Task Damage_in_compacted_history_casts_no_doubt_on_other_keys()
     {
-        CrashedMember member = new(Evidence.None, static each =>
+        CrashedMember member = Crashed(Evidence.None, each =>
         {
             Live(each);
             each.Member.Compact(each.Member.Revision);
@@ -83,7 +92,7 @@ public sealed class SalvageTests
     [Fact]
     public async Task A_transaction_in_the_log_that_compares_a_lost_key_has_no_certain_result()
     {
-        CrashedMember member = new(Evidence.Checkpoint, static each =>
+        CrashedMember member = Crashed(Evidence.Checkpoint, each =>
         {
             Live(each);
             Compare isAbsent = new() { Key = Bytes("victim"), Target = Compare.Types.CompareTarget.Version, Version = 0 };
@@ -98,21 +107,21 @@ public sealed class SalvageTests
 
     [Theory]
     [InlineData(Evidence.None, 0)]
-    [InlineData(Evidence.None, PageBytes)]
+    [InlineData(Evidence.None, 1)]
     [InlineData(Evidence.Checkpoint, -1)]
-    public async Task An_unreadable_meta_page_or_branch_costs_nothing(Evidence evidence, int offset)
+    public async Task An_unreadable_meta_page_or_branch_costs_nothing(Evidence evidence, int metaPage)
     {
-        CrashedMember member = new(evidence, Live);
+        CrashedMember member = Crashed(evidence, Live);
         byte[] bytes = member.Files.ReadFile(Database);
-        bool IsBranchOfKeys(int at) => bytes[at + 8] == 1 && bytes.AsSpan(at, PageBytes).IndexOf("_\0\0\0\0\0\0\0\0"u8) > 0;
-        member.Disk.Places.Add((Database, offset >= 0 ? offset : Enumerable.Range(0, bytes.Length / PageBytes).Select(static page => page * PageBytes).Single(IsBranchOfKeys)));
+        bool IsBranchOfKeys(int at) => bytes[at + 8] == 1 && bytes.AsSpan(at, pageBytes).IndexOf("_\0\0\0\0\0\0\0\0"u8) > 0;
+        member.Disk.Places.Add((Database, metaPage >= 0 ? metaPage * pageBytes : Enumerable.Range(0, bytes.Length / pageBytes).Select(page => page * pageBytes).Single(IsBranchOfKeys)));
         await CompleteAsync(member);
     }
 
     [Fact]
     public async Task A_log_from_the_first_entry_on_replaces_the_database()
     {
-        CrashedMember member = new(Evidence.WholeLog, Live);
+        CrashedMember member = Crashed(Evidence.WholeLog, Live);
         member.Wipe("newest");
         await CompleteAsync(member);
         member.Files.DeleteFile(Database);
@@ -126,7 +135,7 @@ public sealed class SalvageTests
     [InlineData("no last segment")]
     public async Task What_nothing_confirms_is_saved_only_on_request(string damage)
     {
-        CrashedMember member = new(damage == "no last segment" ? Evidence.Journal : Evidence.None, static each =>
+        CrashedMember member = Crashed(damage == "no last segment" ? Evidence.Journal : Evidence.None, each =>
         {
             Live(each);
             int segments = each.Member.Files.Segments().Length;
@@ -136,7 +145,7 @@ public sealed class SalvageTests
         if (damage == "no checksums")
             member.RemoveChecksums();
         else if (damage == "no meta pages")
-            member.Change(Database, static bytes => Array.Clear(bytes, 0, 2 * PageBytes));
+            member.Change(Database, bytes => Array.Clear(bytes, 0, 2 * pageBytes));
         else if (damage == "zeros in the log")
             member.Change(member.Files.Segments()[^1], static bytes => Array.Clear(bytes, 512, 512));
         else
@@ -155,7 +164,7 @@ public sealed class SalvageTests
     [Fact]
     public async Task A_lost_root_gets_a_new_password_and_authentication_stays_on()
     {
-        CrashedMember member = new(Evidence.None, Live);
+        CrashedMember member = Crashed(Evidence.None, Live);
         member.Wipe("hash of root");
         Salvaged saved = await member.SalvageAsync();
         Assert.True(saved.State.Auth.Enabled);
@@ -166,7 +175,7 @@ public sealed class SalvageTests
     [Fact]
     public async Task The_commands_of_doctor_and_of_a_refused_restore_make_a_snapshot()
     {
-        CrashedMember member = new(Evidence.Checkpoint, Live);
+        CrashedMember member = Crashed(Evidence.Checkpoint, Live);
         member.Wipe("newest");
         member.Files.Rename(SampleMember.Directory.Wal, "/log");
         ToolRun doctor = await ToolRun.Of(member.Files, "doctor", SampleMember.Root, "--wal-dir", "/log");
@@ -201,9 +210,11 @@ public sealed class SalvageTests
     }
 
     /// <summary>A value that gets a page of its own.</summary>
-    private static string Page(string text) => text.PadRight(3900, '.');
+    private string Page(string text) => text.PadRight(pageBytes - 196, '.');
 
-    private static void Live(CrashedMember member)
+    private CrashedMember Crashed(Evidence evidence, Action<CrashedMember> live) => new(evidence, live, pageBytes);
+
+    private void Live(CrashedMember member)
     {
         member.AddUsers();
         foreach ((string key, string value) in new[] { ("a", "1"), ("victim", "older"), ("b", "2"), ("victim", "newest"), ("c", "3"), ("d", "4") })
