@@ -51,6 +51,17 @@ public sealed class GrowthSeriesTests
         Forecasts(("/a/k", static hour => 1 + 70 * Enumerable.Range(0, hour / 24).Count(static day => day % 7 < 5)))[72..],
         static forecast => Assert.InRange(forecast.BytesPerDay / Page, 50, 70));
 
+    [Theory]
+    [InlineData(4_096, 4_096)]
+    [InlineData(16_384, 16_384 / 6)]
+    [InlineData(65_536, 65_536 / 27)]
+    public void A_record_counts_with_its_share_of_a_page(int pageSize, long expected)
+    {
+        LiveTally tally = new(pageSize);
+        tally.Add("key"u8, 2_100);
+        Assert.Equal(expected, tally.Finish().Bytes);
+    }
+
     private static GrowthForecast[] Forecasts(params (string Key, Func<int, int> PagesAt)[] keys)
     {
         GrowthSeries series = new();

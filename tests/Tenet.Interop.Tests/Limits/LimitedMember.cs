@@ -32,9 +32,11 @@ internal sealed class LimitedMember : IAsyncDisposable
 
     public static Task<LimitedMember> StartAsync(int mebibytes, params string[] flags) => StartAsync(Binaries.Subject, [$"--memory-limit={mebibytes}MiB", .. flags]);
 
-    public static async Task<LimitedMember> StartAsync(ServerBinary program, params string[] flags)
+    public static Task<LimitedMember> StartAsync(ServerBinary program, params string[] flags) => StartAsync(program, new Scratch(), flags);
+
+    /// <summary>Starts in the folder <c>data</c> of a scratch directory, which it then owns.</summary>
+    public static async Task<LimitedMember> StartAsync(ServerBinary program, Scratch scratch, params string[] flags)
     {
-        Scratch scratch = new();
         int peerPort = Ports.Next();
         string[] all = ["--listen-peer-urls", $"http://127.0.0.1:{peerPort}", .. flags];
         try
