@@ -53,13 +53,19 @@ public sealed class FlippedBitTests
     }
 
     [Fact]
-    public async Task Below_a_damaged_branch_the_names_are_not_believed_either()
+    public async Task The_names_of_a_corrected_page_that_belongs_elsewhere_are_not_believed()
     {
         CrashedMember member = Crashed(LargePage, Keys());
-        member.Files.FlipBit(Database, Find(member, "value 4"), 0);
-        member.Change(Database, bytes => Array.Fill(bytes, (byte)1, BranchOf(bytes) + LargePage - 100, 8));
+        int at = Find(member, "value 4");
+        member.Change(Database, bytes =>
+        {
+            Span<byte> page = bytes.AsSpan(at / LargePage * LargePage, LargePage);
+            page[0]++;
+            Seal(page);
+        });
+        member.Files.FlipBit(Database, at, 0);
         Salvaged saved = await member.SalvageAsync();
-        Assert.Equal((10, true), (saved.Doubtful.Length, saved.HasUnnamed));
+        Assert.Equal(("k0 k1 k2", true), (string.Join(' ', saved.Doubtful), saved.HasUnnamed));
     }
 
     [Theory]
@@ -93,7 +99,7 @@ public sealed class FlippedBitTests
             Span<byte> page = bytes.AsSpan(at / pageBytes * pageBytes, pageBytes);
             "wrong"u8.CopyTo(bytes.AsSpan(at));
             page[^100] = 1;
-            BinaryPrimitives.WriteUInt32LittleEndian(page[^4..], Crc32C.Compute(page[..^8]));
+            Seal(page);
             page[^100] = 0;
         });
         Assert.DoesNotContain("k9", (await member.SalvageAsync()).State.Keys.Keys);
@@ -114,7 +120,7 @@ public sealed class FlippedBitTests
 
     private static int Find(CrashedMember member, string text) => member.Files.ReadFile(Database).AsSpan().IndexOf(Encoding.ASCII.GetBytes(text));
 
-    private static int BranchOf(byte[] bytes) => Enumerable.Range(0, bytes.Length / LargePage).Select(static page => page * LargePage).Single(at => bytes[at + 8] == 1);
+    private static void Seal(Span<byte> page) => BinaryPrimitives.WriteUInt32LittleEndian(page[^4..], Crc32C.Compute(page[..^8]));
 
     private static async Task AssertCompleteAsync(CrashedMember member)
     {
