@@ -3,6 +3,7 @@
 #   from Debian             buildah, bubblewrap, iproute2, curl, perf
 #   DIR/images              a stand-in for debian:trixie-slim, made from Debian's packages; the Dockerfile's first stage; a machine with systemd,
 #                           rpm, and the package of Debian's etcd in /opt
+#   DIR/fips.so             OpenSSL's FIPS provider, for that first stage
 #   DIR/kubeadm, DIR/tools  kubeadm; dotnet-trace and dotnet-counters
 # DIR is ~/.cache/tenet-images.
 #   TENET_DEBIAN_MIRROR   another mirror          (default: the machine's own)
@@ -57,6 +58,17 @@ fi
 
 # The tests build the whole Dockerfile and find the layers of this stage in the cache.
 build --file packaging/docker/Dockerfile --target base --tag tenet-base
+
+if [[ ! -s $dir/fips.so ]]; then
+  cat >"$work/fips" <<'DOCKERFILE'
+FROM tenet-base
+RUN apt-get update && apt-get install -y --no-install-recommends openssl-provider-fips
+DOCKERFILE
+  build --file "$work/fips" --tag tenet-fips
+  container=$(images from --pull-never tenet-fips)
+  cp "$(images mount "$container")"/usr/lib/*/ossl-modules/fips.so "$dir"
+  images rm "$container" >/dev/null
+fi
 
 cat >"$work/machine" <<'DOCKERFILE'
 FROM tenet-base

@@ -1,7 +1,7 @@
 using Tenet.App;
-using Tenet.Foundation.Guests;
+using Tenet.Foundation.Processes;
 
-ProcessOwner.IsTenet = true;
+ProgramStart.Prepare();
 FatalExit.Prepare();
 try
 {

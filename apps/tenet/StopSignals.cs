@@ -7,16 +7,13 @@ namespace Tenet.App;
 
 /// <summary>
 /// Handles the same signals as etcd. SIGTERM and SIGINT stop the member in an orderly way, even if the program was started with them
-/// ignored; a second one ends the process. SIGQUIT ends the process immediately with code 2. SIGUSR1 and SIGUSR2 do nothing.
+/// ignored; a second one ends the process. SIGQUIT ends the process immediately with code 2.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
     private const int Interrupt = 2;
     private const int Quit = 3;
     private const int Terminate = 15;
-
-    /// <summary>SIGUSR1 and SIGUSR2 with Linux's numbers, because .NET has no names for them.</summary>
-    private static readonly PosixSignal[] Harmless = OperatingSystem.IsLinux() ? [(PosixSignal)10, (PosixSignal)12] : [];
 
     private readonly TaskCompletionSource<PosixSignal> _received = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PosixSignalRegistration> _registrations = [];
@@ -26,8 +23,6 @@ internal sealed class StopSignals : IDisposable
         _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnStop));
         _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, OnStop));
         _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGQUIT, static _ => FatalExit.End("SIGQUIT: quit\n"u8, exitCode: 2)));
-        foreach (PosixSignal signal in Harmless)
-            _registrations.Add(PosixSignalRegistration.Create(signal, static context => context.Cancel = true));
     }
 
     /// <summary>

@@ -1,8 +1,8 @@
 using Tenet.CommandLine;
 using Tenet.Ctl;
 using Tenet.Ctl.Connection;
-using Tenet.Foundation.Guests;
+using Tenet.Foundation.Processes;
 
-ProcessOwner.IsTenet = true;
+ProgramStart.Prepare();
 TlsFiles.MaySkipSystemCas = true;
 return await CommandTree.Create(contexts: ContextStore.OfUser()).RunAsync(RawArguments.OfProcess(args), CommandConsole.OfProcess());

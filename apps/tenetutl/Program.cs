@@ -1,7 +1,7 @@
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
-using Tenet.Foundation.Guests;
+using Tenet.Foundation.Processes;
 using Tenet.Utl.Commands;
 
-ProcessOwner.IsTenet = true;
+ProgramStart.Prepare();
 return await CommandTree.Create(OsFileSystem.Instance).RunAsync(RawArguments.OfProcess(args), CommandConsole.OfProcess());

@@ -22,6 +22,8 @@ internal sealed class SameUserGuard
     {
         if (!OperatingSystem.IsLinux())
             throw new MemberStartException("--same-user-only needs Linux. Use client certificates (--client-cert-auth) instead");
+        if (!Directory.Exists("/proc/self"))
+            throw new MemberStartException("--same-user-only needs /proc. Mount it, or use client certificates (--client-cert-auth) instead");
         _own = SocketOwner.ReadOwn();
         _log = log;
     }

@@ -147,7 +147,7 @@ public sealed class PeerServer : IAsyncDisposable
 
     private static SocketTransportOptions SocketOptions(PeerTransportOptions transport) => new()
     {
-        Backlog = 1024,
+        Backlog = ListenSocket.Backlog,
         NoDelay = true,
         // Writes go to the socket on the writing thread: messages to peers must not wait for the thread pool.
         UnsafePreferInlineScheduling = true,

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
+using Tenet.Foundation.Net;
 using Tenet.Protocol.Accounting;
 using Tenet.Rpc.Calls;
 using Tenet.Rpc.Gateway;
@@ -28,7 +29,8 @@ public sealed class GrpcServer : IAsyncDisposable
     /// <summary>The maximum number of unsent bytes that the kernel buffers for a connection.</summary>
     private const int UnsentBytesMax = 128 * 1024;
 
-    private static readonly TimeSpan TcpKeepAlive = TimeSpan.FromSeconds(30);
+    /// <summary>As at etcd's client ports.</summary>
+    private const int KeepAliveIdleSeconds = 30;
 
     /// <summary>The interval at which a stopping server checks for open calls.</summary>
     private static readonly TimeSpan OpenCallsPoll = TimeSpan.FromMilliseconds(10);
@@ -159,8 +161,7 @@ public sealed class GrpcServer : IAsyncDisposable
         if (socket.ProtocolType == ProtocolType.Tcp)
         {
             // Accepted sockets inherit this, so that a client that vanished without closing is noticed even with pings off.
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, (int)TcpKeepAlive.TotalSeconds);
+            TcpKeepAlive.Set(socket, KeepAliveIdleSeconds);
             // They inherit this too: a watch event must not wait behind megabytes of a range response in the kernel's buffer.
             if (OperatingSystem.IsLinux())
                 socket.SetRawSocketOption(LinuxTcp, LinuxNotSentLow, BitConverter.GetBytes(UnsentBytesMax));

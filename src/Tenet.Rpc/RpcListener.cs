@@ -16,7 +16,7 @@ public sealed record RpcListener(string Url)
     /// <summary>Does the TLS handshakes if <see cref="Url"/> uses TLS.</summary>
     public TlsServer? Tls { get; init; }
 
-    /// <summary>The kind of callers. Clients are the first that have to wait if file descriptors run out.</summary>
+    /// <summary>The kind of callers. Clients are the first that are turned away if file descriptors run out.</summary>
     public ListenerKind Kind { get; init; } = ListenerKind.Clients;
 
     /// <inheritdoc cref="Kind"/>

@@ -1,5 +1,6 @@
 // A host with an embedded member, which misbehaves on command. It answers each line of standard input with one line, and ends when that closes.
 // Its log goes to standard error. This thread never waits for the pool, except in calls of the client.
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -9,6 +10,9 @@ using Tenet.Client;
 using Tenet.Hosting;
 using Tenet.HostProgram;
 
+// The runtime has raised the soft limit to the hard one.
+if (Environment.GetEnvironmentVariable("SOFT_FILE_LIMIT") is { } files)
+    Process.Start("prlimit", [$"--pid={Environment.ProcessId}", $"--nofile={files}:"]).WaitForExit();
 using Troubles troubles = new();
 using ForcedCollections collections = new();
 HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { Args = args });
@@ -35,6 +39,7 @@ object Obey(string[] words) => words switch
     ["failure"] => server.Failure.IsCompleted ? server.Failure.Result : "none",
     ["restart"] => server.StartAsync(default).IsCompleted,
     ["forced-collections"] => collections.Count,
+    ["file-limit"] => File.ReadLines("/proc/self/limits").Single(static line => line.StartsWith("Max open files", StringComparison.Ordinal)),
     ["live-heap"] => GC.GetTotalMemory(forceFullCollection: true) >> 20,
     _ => throw new ArgumentException($"unknown command {words[0]}"),
 };

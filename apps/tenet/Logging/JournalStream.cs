@@ -25,7 +25,7 @@ internal sealed class JournalStream : Stream
         try
         {
             _socket.Connect(new UnixDomainSocketEndPoint(path));
-            _identifier = Path.GetFileName(File.ReadAllText(CommandLine).Split('\0')[0]);
+            _identifier = Path.GetFileName(File.Exists(CommandLine) ? File.ReadAllText(CommandLine).Split('\0')[0] : Environment.GetCommandLineArgs()[0]);
         }
         catch (SocketException)
         {

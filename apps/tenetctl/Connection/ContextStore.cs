@@ -53,8 +53,16 @@ internal sealed class ContextStore(string? directory)
     {
         if (Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given)
             return new(given);
-        string settings = Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify);
-        return new(settings.Length > 0 ? Path.Combine(settings, "tenet", "contexts") : null);
+        try
+        {
+            string settings = Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify);
+            return new(settings.Length > 0 ? Path.Combine(settings, "tenet", "contexts") : null);
+        }
+        catch (IOException)
+        {
+            // There is neither HOME nor /etc/passwd.
+            return new(null);
+        }
     }
 
     /// <summary>True for what can name a stored context. It needs no quotes in a shell, and is no path.</summary>

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Tenet.CommandLine;
+using Tenet.Foundation.Processes;
 
 namespace Tenet.Ctl.Processes;
 
@@ -17,7 +18,7 @@ internal static class ChildProcess
             start.Environment[name] = value;
         try
         {
-            using Process process = Process.Start(start)!;
+            using Process process = OpenFileLimit.WithInherited(() => Process.Start(start)!);
             process.StandardInput.Close();
             await process.WaitForExitAsync();
             return new(process.ExitCode, process.ExitCode == 0 ? null : $"exit status {process.ExitCode}");

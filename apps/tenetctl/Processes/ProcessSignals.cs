@@ -4,17 +4,13 @@ using Tenet.Foundation.Processes;
 namespace Tenet.Ctl.Processes;
 
 /// <summary>
-/// Signal handling for commands that run until they are stopped, as in etcdctl: SIGUSR1 and SIGUSR2 do nothing, and SIGQUIT ends the
-/// process with code 2, even if a script started it with the signal ignored. Short commands do not use it, because it costs some
-/// milliseconds at start.
+/// Signal handling for commands that run until they are stopped, as in etcdctl: SIGQUIT ends the process with code 2, even if a script started it
+/// with the signal ignored. Short commands do not use it, because it costs some milliseconds at start.
 /// </summary>
 internal static class ProcessSignals
 {
     private const int Quit = 3;
     private const int QuitExitCode = 2;
-
-    /// <summary>SIGUSR1 and SIGUSR2 with Linux's numbers, because .NET has no names for them.</summary>
-    private static readonly PosixSignal[] Harmless = [(PosixSignal)10, (PosixSignal)12];
 
     private static readonly Lazy<PosixSignalRegistration[]> Taken = new(RegisterAll);
 
@@ -26,10 +22,6 @@ internal static class ProcessSignals
         if (!OperatingSystem.IsLinux())
             return [];
         PosixProcess.StopIgnoring(Quit);
-        return
-        [
-            PosixSignalRegistration.Create(PosixSignal.SIGQUIT, static _ => Environment.Exit(QuitExitCode)),
-            .. Harmless.Select(static signal => PosixSignalRegistration.Create(signal, static context => context.Cancel = true)),
-        ];
+        return [PosixSignalRegistration.Create(PosixSignal.SIGQUIT, static _ => Environment.Exit(QuitExitCode))];
     }
 }

@@ -1,11 +1,13 @@
+using Tenet.Foundation.Processes;
+
 namespace Tenet.CommandLine;
 
 /// <summary>The input and output streams of a command: those of the process, or those of a test.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandConsole(Stream input, Stream output, Stream error)
 {
-    /// <summary>Gets the streams of the process.</summary>
-    public static CommandConsole OfProcess() => new(Console.OpenStandardInput(), Console.OpenStandardOutput(), Console.OpenStandardError())
+    /// <summary>Gets the streams of the process. One that was closed when it started is like <c>/dev/null</c>, as in Go.</summary>
+    public static CommandConsole OfProcess() => new(Inherited(0, Console.OpenStandardInput), Inherited(1, Console.OpenStandardOutput), Inherited(2, Console.OpenStandardError))
     {
         InputIsTerminal = !Console.IsInputRedirected,
         OutputIsTerminal = !Console.IsOutputRedirected,
@@ -44,6 +46,9 @@ public sealed class CommandConsole(Stream input, Stream output, Stream error)
         Out.Flush();
         return answer ?? "";
     }
+
+    /// <summary>The runtime has given the number of a closed stream to a file of its own.</summary>
+    private static Stream Inherited(int descriptor, Func<Stream> open) => PosixProcess.IsInherited(descriptor) ? open() : Stream.Null;
 
     private static string? HiddenLine()
     {

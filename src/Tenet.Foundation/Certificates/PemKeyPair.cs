@@ -10,6 +10,7 @@ public static class PemKeyPair
 {
     internal const string Mismatch = "tls: private key does not match public key";
 
+    private const string Unreadable = "tls: failed to parse private key";
     private const string Ed25519 = "1.3.101.112";
     private const string Ed448 = "1.3.101.113";
     private const string Rsa = "1.2.840.113549.1.1.1";
@@ -42,7 +43,7 @@ public static class PemKeyPair
             string algorithm = alone.GetKeyAlgorithm();
             if (algorithm is Ed25519 or Ed448)
                 throw new FormatException($"tls: {(algorithm == Ed25519 ? nameof(Ed25519) : nameof(Ed448))} keys are not supported: use a certificate with an ECDSA or RSA key");
-            throw new FormatException(ProblemOf(key, algorithm == Rsa), failure);
+            throw new FormatException(ProblemOf(alone, key, failure), failure);
         }
 
         return SslStreamCertificateContext.Create(Usable(leaf), intermediates, offline: true, caNames);
@@ -60,16 +61,33 @@ public static class PemKeyPair
         }
     }
 
-    /// <summary>Finds the reason, because the runtime has the same exception for every mistake.</summary>
-    private static string ProblemOf(string key, bool isForRsa)
+    /// <summary>Finds the reason, because the runtime has the same exception for every mistake, and for a failure of the system's cryptography.</summary>
+    internal static string ProblemOf(X509Certificate2 certificate, string key, Exception failure)
     {
         if (key.Contains("-----BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal) || key.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal))
-            return "tls: failed to parse private key: it is encrypted, and only keys without a passphrase can be read";
+            return $"{Unreadable}: it is encrypted, and only keys without a passphrase can be read";
+        if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
+            return Unreadable;
         using var rsa = RSA.Create();
         using var ecdsa = ECDsa.Create();
-        if (IsReadBy(isForRsa ? rsa : ecdsa, key))
-            return Mismatch;
-        return IsReadBy(isForRsa ? ecdsa : rsa, key) ? "tls: private key type does not match public key type" : "tls: failed to parse private key";
+        bool isForRsa = certificate.GetKeyAlgorithm() == Rsa;
+        if (!IsReadBy(isForRsa ? rsa : ecdsa, key))
+            return IsReadBy(isForRsa ? ecdsa : rsa, key) ? "tls: private key type does not match public key type" : Unreadable;
+        return Differ(certificate.PublicKey, isForRsa ? rsa : ecdsa) ? Mismatch : $"tls: failed to load the key pair: {failure.GetBaseException().Message}";
+    }
+
+    /// <summary>Both are encoded by the same code, because one key has several encodings. False if they cannot be compared.</summary>
+    private static bool Differ(PublicKey certified, AsymmetricAlgorithm key)
+    {
+        try
+        {
+            using AsymmetricAlgorithm? other = key is RSA ? certified.GetRSAPublicKey() : certified.GetECDsaPublicKey();
+            return other is null || !other.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.ExportSubjectPublicKeyInfo());
+        }
+        catch (Exception failure) when (failure is CryptographicException or PlatformNotSupportedException)
+        {
+            return false;
+        }
     }
 
     private static bool IsReadBy(AsymmetricAlgorithm algorithm, string key)

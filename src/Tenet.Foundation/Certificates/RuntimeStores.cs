@@ -50,8 +50,9 @@ internal static class RuntimeStores
             using X509Store store = new(StoreName.My, StoreLocation.CurrentUser, OpenFlags.ReadOnly);
             return true;
         }
-        catch (Exception failure) when (failure is InvalidOperationException or CryptographicException)
+        catch (Exception failure) when (failure is InvalidOperationException or CryptographicException or IOException)
         {
+            // The user has no entry in /etc/passwd, or there is no such file.
             return false;
         }
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Tenet.Foundation.Processes;
 
 namespace Tenet.Foundation.Metrics;
 
@@ -7,7 +8,10 @@ namespace Tenet.Foundation.Metrics;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProcessMetrics
 {
-    /// <summary>Registers the families with <paramref name="registry"/>.</summary>
+    /// <summary>True in a chroot or a sandbox without <c>/proc</c>.</summary>
+    private static bool LacksProc => OperatingSystem.IsLinux() && !File.Exists("/proc/self/stat");
+
+    /// <summary>Registers the families with <paramref name="registry"/>. Those that need <c>/proc</c> are left out without it, as in etcd.</summary>
     public static void Register(MetricRegistry registry)
     {
         registry.Counter(
@@ -15,6 +19,24 @@ public static class ProcessMetrics
             "CPU time used, in seconds.",
             static () => Environment.CpuUsage.TotalTime.TotalSeconds);
         registry.Gauge("process_max_fds", "Files that the process may have open.", OpenFilesMax);
+        if (!LacksProc)
+            RegisterFromProc(registry);
+    }
+
+    /// <summary>The number of open file descriptors of the process; zero without <c>/proc</c>.</summary>
+    public static double OpenFiles()
+    {
+        if (OperatingSystem.IsLinux())
+            return LacksProc ? 0 : Directory.GetFileSystemEntries("/proc/self/fd").Length;
+        using var process = Process.GetCurrentProcess();
+        return process.HandleCount;
+    }
+
+    /// <summary>The maximum number of open file descriptors (soft limit); zero on Windows.</summary>
+    public static double OpenFilesMax() => OpenFileLimit.Current ?? 0;
+
+    private static void RegisterFromProc(MetricRegistry registry)
+    {
         registry.Counter("process_network_receive_bytes_total", "Bytes received over IP in the process's network namespace.", static () => NetworkBytes("InOctets"));
         registry.Counter("process_network_transmit_bytes_total", "Bytes sent over IP in the process's network namespace.", static () => NetworkBytes("OutOctets"));
         registry.Gauge("process_open_fds", "Files that the process has open.", OpenFiles);
@@ -24,18 +46,6 @@ public static class ProcessMetrics
         registry.Gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", VirtualBytes);
         registry.Gauge("process_virtual_memory_max_bytes", "How much virtual memory the process may have, in bytes.", static () => Limit("Max address space"));
     }
-
-    /// <summary>The number of open file descriptors of the process.</summary>
-    public static double OpenFiles()
-    {
-        if (OperatingSystem.IsLinux())
-            return Directory.GetFileSystemEntries("/proc/self/fd").Length;
-        using var process = Process.GetCurrentProcess();
-        return process.HandleCount;
-    }
-
-    /// <summary>The maximum number of open file descriptors (soft limit).</summary>
-    public static double OpenFilesMax() => Limit("Max open files");
 
     /// <summary>
     /// Gets a soft limit. Unlimited is the largest number, as in Prometheus' Go client. Zero on systems other than Linux.

@@ -22,14 +22,11 @@ internal sealed class Outgoing(WebProxies proxies, Func<AddressFamily, Socket>? 
     /// <summary>Follows the proxy variables of this process.</summary>
     public static Outgoing OfProcess { get; } = new(WebProxies.OfProcess);
 
-    /// <summary>Creates a socket with TCP keep-alive, as Go's clients do, because load balancers drop idle connections.</summary>
+    /// <summary>Creates a socket with <see cref="TcpKeepAlive"/>, as Go's clients do.</summary>
     public static Socket TcpSocket(AddressFamily family)
     {
-        const int Seconds = 15;
         Socket socket = new(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, Seconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Seconds);
+        TcpKeepAlive.Set(socket);
         return socket;
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Tenet.Foundation.Processes;
@@ -7,8 +6,9 @@ namespace Tenet.Foundation.Processes;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class PosixProcess
 {
-    private const string Status = "/proc/self/status";
     private const string Threads = "/proc/self/task";
+    private const nint DefaultAction = 0;
+    private const nint IgnoreAction = 1;
     private const int GetDescriptorFlags = 1;
     private const int CloseOnExecution = 1;
     private const int InterruptedError = 4;
@@ -44,11 +44,8 @@ public static partial class PosixProcess
     /// </summary>
     public static void StopIgnoring(int signal)
     {
-        if (!OperatingSystem.IsLinux() || !File.Exists(Status))
-            return;
-        string? ignored = File.ReadLines(Status).FirstOrDefault(static line => line.StartsWith("SigIgn:", StringComparison.Ordinal));
-        if (ignored is not null && ulong.TryParse(ignored.AsSpan(7).Trim(), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out ulong mask) && (mask >> (signal - 1) & 1) != 0)
-            _ = Signal(signal, 0);
+        if (OperatingSystem.IsLinux() && ActionOf(signal) == IgnoreAction)
+            _ = Signal(signal, DefaultAction);
     }
 
     /// <summary>
@@ -58,9 +55,27 @@ public static partial class PosixProcess
     {
         if (OperatingSystem.IsWindows())
             return;
-        _ = Signal(signal, 0);
+
+        // The kernel would drop the signal for a container's first process. This is the code that a shell shows for it.
+        if (Environment.ProcessId == 1)
+            Environment.Exit(128 + signal);
+        _ = Signal(signal, DefaultAction);
         if (kill(Environment.ProcessId, signal) == 0)
             Thread.Sleep(Timeout.Infinite);
+    }
+
+    /// <summary>Gives a signal a native handler, unless the runtime or a profiler handles it.</summary>
+    internal static void HandleUnlessTaken(int signal, nint handler)
+    {
+        if (ActionOf(signal) is DefaultAction or IgnoreAction)
+            _ = Signal(signal, handler);
+    }
+
+    /// <summary>The action is the first field of <c>struct sigaction</c>, which has at most 152 bytes.</summary>
+    private static nint? ActionOf(int signal)
+    {
+        Span<nint> current = stackalloc nint[40];
+        return sigaction(signal, 0, current) == 0 ? current[0] : null;
     }
 
     /// <summary>Blocks until nobody can read what is written to a descriptor. For a file that never happens.</summary>
@@ -142,6 +157,9 @@ public static partial class PosixProcess
 
     [LibraryImport("libc")]
     private static partial int kill(int process, int signal);
+
+    [LibraryImport("libc")]
+    private static partial int sigaction(int signal, nint wanted, Span<nint> before);
 
     /// <param name="number">The signal.</param>
     /// <param name="action">0 is the default action.</param>

@@ -54,6 +54,9 @@ internal sealed class ConnectionAccount : ICallOwner
     /// <summary>Null if the connection has not come through a client port.</summary>
     public ConnectionSlot? Slot { get; init; }
 
+    /// <summary>Why its <see cref="Slot"/> allows no lease or watch.</summary>
+    public EtcdError FullReason => Slot is { IsSpare: true } ? Ledger.NoDescriptorsReason : Ledger.FullReason;
+
     public bool HasCalls => Held > Own.Held;
 
     private long BeyondSlot => Held - IdleBytes - ConnectionAdmission.CoveredCallBytes;

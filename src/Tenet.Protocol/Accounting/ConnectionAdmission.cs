@@ -7,6 +7,7 @@ namespace Tenet.Protocol.Accounting;
 /// <summary>
 /// Decides which connections fit into memory (docs/operations/overload.md). Each gets a slot, which covers the connection and its first calls.
 /// Covered memory is outside the <see cref="MemoryBudget"/>, so <see cref="Shedding"/> does not take it back. A full server has only its reserves.
+/// So has one that lacks file descriptors.
 /// </summary>
 /// <remarks>No other lock is taken under <c>_lock</c>.</remarks>
 internal sealed class ConnectionAdmission(UsageLedger ledger)
@@ -49,6 +50,7 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
     private long _overflow;
     private long _refused;
     private long? _loggedAt;
+    private (long Count, int Limit) _shortages;
 
     /// <summary>The memory of all slots, without the reserves.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -62,6 +64,16 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
     /// <summary>The connections that were turned away, were refused a lasting call, or were closed for the key index.</summary>
     public long Refused => Volatile.Read(ref _refused);
 
+    /// <summary>How many connections have found no regular file descriptor, and the limit of open files at the last of them.</summary>
+    public (long Count, int Limit) DescriptorShortages
+    {
+        get
+        {
+            lock (_lock)
+                return _shortages;
+        }
+    }
+
     /// <summary>True if the key index has grown so far into the memory of the slots that the server is in danger.</summary>
     public bool IsOverfull => Bytes > BytesMax + BytesMax / 8;
 
@@ -73,7 +85,8 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
     /// <param name="address">The client's address.</param>
     /// <param name="bytes">The size of its slot.</param>
     /// <param name="close">Closes it at once. Any thread.</param>
-    public ConnectionSlot? TryAdmit(ClientClass kind, IPAddress address, long bytes, Action close)
+    /// <param name="isSpare">See <see cref="ConnectionSlot.IsSpare"/>.</param>
+    public ConnectionSlot? TryAdmit(ClientClass kind, IPAddress address, long bytes, Action close, bool isSpare = false)
     {
         ConnectionSlot slot;
         ConnectionSlot? displaced = null;
@@ -81,7 +94,7 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
         lock (_lock)
         {
             kind = kind == ClientClass.Grpc ? _addresses.ClassOf(address) : kind;
-            slot = new(this, kind, address, bytes, ledger.Clock.GetTimestamp(), close);
+            slot = new(this, kind, address, bytes, ledger.Clock.GetTimestamp(), close) { IsSpare = isSpare };
             isAdmitted = TryPlaceNeedsLock(slot) || ReserveNeedsLock(kind).TryAdd(slot, out displaced);
             if (isAdmitted)
                 _addresses.OnAdmitted(address);
@@ -126,6 +139,12 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
         return slot.IsResident;
     }
 
+    public void NoteDescriptorShortage(int limit)
+    {
+        lock (_lock)
+            _shortages = (_shortages.Count + 1, limit);
+    }
+
     /// <summary>Frees a slot. Further calls do nothing.</summary>
     public void Release(ConnectionSlot slot)
     {
@@ -163,7 +182,7 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
     {
         lock (_lock)
         {
-            bool needsSlot = asking.Place.List is { } list && list != _slots && _bytes + asking.Bytes > BytesMax;
+            bool needsSlot = !asking.IsSpare && asking.Place.List is { } list && list != _slots && _bytes + asking.Bytes > BytesMax;
             if (!needsSlot || _slots.FirstOrDefault(IsUnused) is not { } unused)
                 return null;
             RemoveNeedsLock(unused);
@@ -187,7 +206,7 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
 
     private bool TryPlaceNeedsLock(ConnectionSlot slot)
     {
-        if (_bytes + slot.Bytes > BytesMax || IsStrained)
+        if (slot.IsSpare || _bytes + slot.Bytes > BytesMax || IsStrained)
             return false;
         RemoveNeedsLock(slot);
         _slots.AddLast(slot.Place);
@@ -211,11 +230,15 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
 
     private void NoteRefusal(ConnectionSlot slot)
     {
-        Interlocked.Increment(ref _refused);
         int connections;
         lock (_lock)
         {
             _addresses.OnRefused(slot.Address);
+
+            // Memory is not what it lacks, and its port has said so.
+            if (slot.IsSpare)
+                return;
+            Interlocked.Increment(ref _refused);
             if (_loggedAt is { } loggedAt && ledger.Clock.GetElapsedTime(loggedAt) < LogInterval)
                 return;
             (_loggedAt, connections) = (ledger.Clock.GetTimestamp(), _slots.Count);

@@ -23,6 +23,9 @@ internal sealed class ConnectionSlot(ConnectionAdmission admission, ClientClass 
     /// <summary>True once it was allowed a lease or a watch. It is not asked again.</summary>
     public bool IsResident { get; set; }
 
+    /// <summary>True if it has come at the limit of open files. It never becomes resident, because others need its descriptor.</summary>
+    public bool IsSpare { get; init; }
+
     /// <summary>Null during the handshake.</summary>
     public ConnectionAccount? Account { get; set; }
 

@@ -41,6 +41,7 @@ internal sealed class UsageLedger
         Budget = new MemoryBudget(this, capacity);
         Admission = new ConnectionAdmission(this);
         FullReason = LimitErrors.NoConnections(server);
+        NoDescriptorsReason = LimitErrors.NoDescriptors(server);
     }
 
     public MemoryBudget Budget { get; }
@@ -63,6 +64,8 @@ internal sealed class UsageLedger
     public EtcdError ShedReason { get; }
 
     public EtcdError FullReason { get; }
+
+    public EtcdError NoDescriptorsReason { get; }
 
     public int ConnectedCallers => _connectedCallers;
 

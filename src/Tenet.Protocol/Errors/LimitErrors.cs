@@ -82,6 +82,14 @@ internal static class LimitErrors
         $"etcdserver: this {server} has no memory for more clients with leases or watches: use another, or raise its memory limit");
 
     /// <summary>
+    /// A member or proxy is at its limit of open files, and this connection is only for short calls. Nothing was executed. Use another member, or
+    /// raise the limit as <c>tenetctl status</c> says.
+    /// </summary>
+    public static EtcdError NoDescriptors(string server) => new(
+        StatusCode.Unavailable,
+        $"etcdserver: this {server} has no file descriptors for more clients with leases or watches: use another, or raise its limit of open files");
+
+    /// <summary>
     /// Requests and unread answers filled the memory budget of a member or proxy. A write may still be applied. <c>tenetctl top</c> shows the callers of
     /// a member.
     /// </summary>

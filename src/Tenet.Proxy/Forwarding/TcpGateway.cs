@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Net;
 using Tenet.Transport.Listening;
-using Tenet.Transport.Tls;
 
 namespace Tenet.Proxy.Forwarding;
 
@@ -28,7 +27,9 @@ public sealed class TcpGateway : IAsyncDisposable
     private readonly TimeSpan _retryDelay;
     private readonly TimeProvider _clock;
     private readonly ILog _log;
-    private readonly HostDialer _dialer = new(static family => new Socket(family, SocketType.Stream, ProtocolType.Tcp));
+    private readonly DescriptorWarnings _warnings;
+    private readonly long _firstDescriptor;
+    private readonly HostDialer _dialer = new(Outgoing.TcpSocket);
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<Task, bool> _open = new();
     private readonly Task _running;
@@ -42,6 +43,8 @@ public sealed class TcpGateway : IAsyncDisposable
         _retryDelay = retryDelay > TimeSpan.Zero ? retryDelay : StandardRetryDelay;
         _clock = clock;
         _log = log;
+        _warnings = new DescriptorWarnings(log, ListenAddress.ToString());
+        _firstDescriptor = listener.Handle;
         log.Info("ready to proxy client requests", new LogField("endpoints", endpoints.Select(static endpoint => endpoint.Address).ToArray()));
         _running = Task.WhenAll(AcceptAsync(), RetryUnavailableAsync());
     }
@@ -90,7 +93,6 @@ public sealed class TcpGateway : IAsyncDisposable
             Socket accepted;
             try
             {
-                await WaitForDescriptorAsync();
                 accepted = await _listener.AcceptAsync(_stop.Token);
             }
             catch (Exception failure) when (_stop.IsCancellationRequested && failure is OperationCanceledException or ObjectDisposedException or SocketException)
@@ -105,6 +107,13 @@ public sealed class TcpGateway : IAsyncDisposable
                 continue;
             }
 
+            if (!HasDescriptorsFor(accepted))
+            {
+                accepted.Dispose();
+                _warnings.TurnsAway();
+                continue;
+            }
+
             Task forwarding = ForwardAsync(accepted);
             _open[forwarding] = true;
             _ = forwarding.ContinueWith(done => _open.TryRemove(done, out _), TaskScheduler.Default);
@@ -112,16 +121,10 @@ public sealed class TcpGateway : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits for free file descriptors, because the runtime ends the process if there is none. Each connection needs two.
+    /// The runtime ends the process if there is no free descriptor. Each connection needs two, and its number does not show the dials that a burst
+    /// has still to make. So they are counted too, from the listener's number on.
     /// </summary>
-    private async Task WaitForDescriptorAsync()
-    {
-        if (DescriptorReserve.CanAccept(ListenerKind.Clients))
-            return;
-        _log.Warn("new connections wait until others are closed: close to the limit of open files", new LogField("limit", DescriptorReserve.Limit));
-        while (!DescriptorReserve.CanAccept(ListenerKind.Clients))
-            await Task.Delay(TimeSpan.FromMilliseconds(100), _stop.Token);
-    }
+    private bool HasDescriptorsFor(Socket client) => DescriptorReserve.IsForClients(Math.Max(client.Handle, _firstDescriptor + 2L * _open.Count) + 2);
 
     private async Task ForwardAsync(Socket client)
     {
@@ -134,8 +137,8 @@ public sealed class TcpGateway : IAsyncDisposable
                 using Socket? server = await ReachAsync();
                 if (server is null)
                     return;
-                Keep(client);
-                Keep(server);
+                client.NoDelay = true;
+                TcpKeepAlive.Set(client);
                 await using NetworkStream near = new(client);
                 await using NetworkStream far = new(server);
                 using CancellationTokenSource broken = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
@@ -222,11 +225,5 @@ public sealed class TcpGateway : IAsyncDisposable
                 new("interval", _retryDelay),
                 new("error", failure.Message));
         }
-    }
-
-    private static void Keep(Socket socket)
-    {
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
     }
 }

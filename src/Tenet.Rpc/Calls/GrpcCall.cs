@@ -90,7 +90,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         {
             // GOAWAY makes the client dial again, with backoff, and use its other members meanwhile.
             _stream.Connection.Shutdown.Begin();
-            Fail(_services.Usage.FullReason);
+            Fail(Account.Connection.FullReason);
             End();
         }
         else if (_head.Handler is { } handler && (!handler.IsQuick || _stream.Connection.Requests.IsLate(_begun)))

@@ -4,6 +4,8 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
+using Tenet.Transport.Listening;
+using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Gateway;
 
@@ -41,7 +43,11 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
         call.Method = Path;
         if (call.Connection.Slot?.Allows(Path) != false)
             return RunAsync(exchange);
-        call.Failure = call.Connection.Ledger.FullReason;
+        call.Failure = call.Connection.FullReason;
+
+        // A spare connection would be refused for ever, and a client of JSON dials again only if it has lost its connection.
+        if (call.Connection.Slot is { IsSpare: true } && DescriptorReserve.CanAccept(ListenerKind.Clients))
+            call.Connection.Disconnect();
         return exchange.Reply.RefuseAsync(call.Failure).AsTask();
     }
 

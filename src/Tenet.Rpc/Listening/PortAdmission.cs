@@ -37,6 +37,12 @@ internal sealed class PortAdmission(ConnectionAdmission admission, ListenerKind 
         return AddressOf(connection.RemoteEndPoint).Equals(AddressOf(connection.LocalEndPoint)) ? ClientClass.Probe : ClientClass.Grpc;
     }
 
-    private AdmissionTicket? Admit(ConnectionContext connection, ClientClass kind, long bytes) =>
-        admission.TryAdmit(kind, AddressOf(connection.RemoteEndPoint), bytes, connection.Abort) is { } slot ? new AdmissionTicket((int)slot.Class, slot) : null;
+    private AdmissionTicket? Admit(ConnectionContext connection, ClientClass kind, long bytes)
+    {
+        SpareConnection? spare = connection.Features.Get<SpareConnection>();
+        if (admission.TryAdmit(kind, AddressOf(connection.RemoteEndPoint), bytes, connection.Abort, isSpare: spare is not null) is not { } slot)
+            return null;
+        spare?.IsAdmitted = true;
+        return new AdmissionTicket((int)slot.Class, slot);
+    }
 }

@@ -40,6 +40,7 @@ internal sealed class SharedPort
         _admission = new PortAdmission(_usage.Admission, options.Kind, options.Tls);
         _port = port;
         _port.Admission = _admission.AdmitTls;
+        _port.OnShortage = () => _usage.Admission.NoteDescriptorShortage(DescriptorReserve.Limit);
         _port.Serve(connection => options.Admits?.Invoke(connection) == false ? Task.FromResult(false) : PassOnAsync(connection));
     }
 

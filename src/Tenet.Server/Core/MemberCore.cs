@@ -124,6 +124,7 @@ internal sealed class MemberCore
         new SpaceRules(Local, State, Data, Space, SpaceReports, Engine.Applying),
         new DiskRules(Local.Options, Environment),
         new MemoryRules(Local, Usage, Requests),
+        new OpenFileRules(Local, Usage.Admission),
         new SinkRules(Local, State, [.. Environment.Sinks, Environment.OptionalFiles.Health]),
         Tasks.Failures,
     ];

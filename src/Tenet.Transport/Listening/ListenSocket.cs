@@ -8,6 +8,9 @@ namespace Tenet.Transport.Listening;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ListenSocket
 {
+    /// <summary>The system lowers this to its own maximum (<c>net.core.somaxconn</c>), which is what Go asks for.</summary>
+    internal const int Backlog = int.MaxValue;
+
     // Linux's constants. .NET's own option sets both SO_REUSEADDR and SO_REUSEPORT.
     private const int SocketLevel = 1;
     private const int ReuseAddress = 2;

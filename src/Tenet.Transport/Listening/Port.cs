@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -27,19 +26,16 @@ public sealed class Port
     /// <summary>The interval for checking whether file descriptors are available again.</summary>
     private static readonly TimeSpan DescriptorsPoll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The minimum time between two warnings that file descriptors are exhausted.</summary>
-    private static readonly TimeSpan WarningPause = TimeSpan.FromHours(1);
-
     private readonly IConnectionListener _listener;
     private readonly ListenerKind _callers;
     private readonly TlsServer? _tls;
     private readonly bool _plain;
     private readonly string? _socketFile;
     private readonly ILog _log;
+    private readonly DescriptorWarnings _warnings;
     private readonly ConcurrentDictionary<ConnectionContext, bool> _opening = new();
     private Task _accepting = Task.CompletedTask;
     private int _unbound;
-    private long _warned;
 
     private Port(ListenAddress address, IConnectionListener listener, ListenerKind callers, TlsServer? tls, bool plain, ILog log)
     {
@@ -50,6 +46,7 @@ public sealed class Port
         _tls = tls;
         _plain = plain;
         _log = log;
+        _warnings = new DescriptorWarnings(log, Url);
     }
 
     /// <summary>The bound address.</summary>
@@ -58,13 +55,16 @@ public sealed class Port
     /// <summary>Is asked before each TLS handshake; null to admit all. Set it before <see cref="Serve"/>.</summary>
     internal AdmissionCheck? Admission { get; set; }
 
+    /// <summary>Is told of each connection that finds no regular file descriptor. Set it before <see cref="Serve"/>.</summary>
+    internal Action? OnShortage { get; set; }
+
     /// <summary>Binds an address. Connections are accepted only after <see cref="Serve"/>.</summary>
     /// <param name="address">The address. With TLS it needs <paramref name="tls"/>.</param>
     /// <param name="tls">Does the TLS handshakes.</param>
     /// <param name="plainToo">True to accept connections without TLS too on an address with TLS.</param>
     /// <param name="sockets">Creates the listening socket.</param>
     /// <param name="log">Receives failures of the listener.</param>
-    /// <param name="callers">The kind of callers. Clients are the first that have to wait if file descriptors run out.</param>
+    /// <param name="callers">The kind of callers. Clients are the first that are turned away if file descriptors run out.</param>
     /// <exception cref="IOException">The address cannot be bound; the message is etcd's.</exception>
     public static async Task<Port> BindAsync(
         ListenAddress address, TlsServer? tls, bool plainToo, IConnectionListenerFactory sockets, ILog log, ListenerKind callers)
@@ -174,8 +174,18 @@ public sealed class Port
                     return;
                 connection.LocalEndPoint = ListenSocket.Unmapped(connection.LocalEndPoint);
                 connection.RemoteEndPoint = ListenSocket.Unmapped(connection.RemoteEndPoint);
-                DescriptorReserve.Accepted(connection, _callers);
-                _ = OpenAsync(connection, open);
+                DescriptorPlace place = DescriptorReserve.Place(connection, _callers);
+                if (place != DescriptorPlace.Regular)
+                {
+                    _warnings.TurnsAway();
+                    OnShortage?.Invoke();
+                }
+
+                // The descriptor must be free again before the next connection takes one.
+                if (place == DescriptorPlace.None)
+                    await connection.DisposeAsync();
+                else
+                    _ = OpenAsync(connection, open);
             }
             catch (Exception failure) when (Volatile.Read(ref _unbound) == 0)
             {
@@ -190,21 +200,12 @@ public sealed class Port
         }
     }
 
-    /// <summary>Waits until file descriptors are available. Callers stay in the listener's backlog meanwhile.</summary>
+    /// <summary>Even a refusal needs a descriptor. If other code of the process has taken the last one, callers stay in the listener's backlog.</summary>
     private async ValueTask WaitForDescriptorsAsync()
     {
-        while (Volatile.Read(ref _unbound) == 0 && !DescriptorReserve.CanAccept(_callers))
+        while (Volatile.Read(ref _unbound) == 0 && DescriptorReserve.IsExhausted())
         {
-            if (_warned == 0 || Stopwatch.GetElapsedTime(_warned) > WarningPause)
-            {
-                _warned = Stopwatch.GetTimestamp();
-                _log.Warn(
-                    "the limit of open files is reached; new connections wait until others are closed",
-                    new("address", Url),
-                    new("limit", DescriptorReserve.Limit),
-                    new("advice", "raise the limit (ulimit -n, LimitNOFILE=), or find out who holds so many connections"));
-            }
-
+            _warnings.Waits();
             await Task.Delay(DescriptorsPoll);
         }
     }

@@ -15,8 +15,6 @@ public sealed class SocketConnections(Func<EndPoint, Socket> bind, ILoggerFactor
     /// <summary>How much a connection with pipes reads before its request takes it. Kestrel's default of 1 MiB would let waiting requests fill the memory.</summary>
     internal const int ReadAheadBytes = 64 * 1024;
 
-    private const int Backlog = 4096;
-
     private readonly SocketConnectionContextFactory _pipes = new(new SocketConnectionFactoryOptions { MaxReadBufferSize = ReadAheadBytes }, log.CreateLogger(nameof(SocketConnections)));
 
     /// <inheritdoc/>
@@ -32,7 +30,7 @@ public sealed class SocketConnections(Func<EndPoint, Socket> bind, ILoggerFactor
             throw new AddressInUseException(taken.Message, taken);
         }
 
-        socket.Listen(Backlog);
+        socket.Listen(ListenSocket.Backlog);
         return new ValueTask<IConnectionListener>(new Listener(socket, _pipes));
     }
 

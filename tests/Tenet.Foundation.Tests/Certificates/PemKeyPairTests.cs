@@ -60,8 +60,23 @@ public sealed class PemKeyPairTests : IDisposable
         Refused("tls: private key type does not match public key type", certificate, _rsa.ExportPkcs8PrivateKeyPem());
         Refused("tls: private key type does not match public key type", Certificate(_rsa), key);
         Refused("tls: failed to parse private key", certificate, certificate);
+        Refused("tls: failed to parse private key", certificate, _ecdsa.ExportSubjectPublicKeyInfoPem());
         Refused("tls: failed to parse private key: it is encrypted, and only keys without a passphrase can be read", certificate, encrypted);
         Refused("tls: Ed25519 keys are not supported: use a certificate with an ECDSA or RSA key", Ed25519, key);
+    }
+
+    [Fact]
+    public void Keys_that_match_are_not_called_a_mismatch_when_the_system_fails()
+    {
+        using RSA otherRsa = RSA.Create(2048);
+        using ECDsa otherCurve = ECDsa.Create(ECCurve.NamedCurves.nistP384);
+        CryptographicException failure = new("the key does not match, or something else", new CryptographicException("the key store is closed"));
+        foreach ((AsymmetricAlgorithm key, AsymmetricAlgorithm other) in new (AsymmetricAlgorithm, AsymmetricAlgorithm)[] { (_rsa, otherRsa), (_ecdsa, otherCurve) })
+        {
+            using X509Certificate2 certificate = X509Certificate2.CreateFromPem(Certificate(key));
+            Assert.Equal("tls: failed to load the key pair: the key store is closed", PemKeyPair.ProblemOf(certificate, key.ExportPkcs8PrivateKeyPem(), failure));
+            Refused("tls: private key does not match public key", Certificate(key), other.ExportPkcs8PrivateKeyPem());
+        }
     }
 
     public void Dispose()

@@ -9,7 +9,8 @@ internal sealed class HostProcess : IDisposable
     private readonly ConcurrentQueue<string?> _log = new();
     private readonly Process _process;
 
-    public HostProcess(IEnumerable<string> settings, long heapMebibytes = 256, bool countsCollections = false, bool hasBackgroundGc = true, bool hasLargeRegions = false)
+    public HostProcess(
+        IEnumerable<string> settings, long heapMebibytes = 256, bool countsCollections = false, bool hasBackgroundGc = true, bool hasLargeRegions = false, int? softFileLimit = null)
     {
         DirectoryInfo own = new(AppContext.BaseDirectory);
         string program = Path.Combine(own.Parent!.Parent!.FullName, "Tenet.HostProgram", own.Name, "Tenet.HostProgram.dll");
@@ -27,6 +28,8 @@ internal sealed class HostProcess : IDisposable
             start.Environment["DOTNET_GCRegionRange"] = "2000000000";
         if (countsCollections)
             start.Environment["COUNT_COLLECTIONS"] = "1";
+        if (softFileLimit is not null)
+            start.Environment["SOFT_FILE_LIMIT"] = $"{softFileLimit}";
         _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
         _process.BeginErrorReadLine();

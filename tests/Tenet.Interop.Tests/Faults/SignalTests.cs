@@ -29,7 +29,9 @@ public sealed class SignalTests
             ("", ["QUIT"]),
             ("INT,QUIT", ["QUIT"]),
             ("", ["HUP"]),
-            ("", ["USR1", "USR2", "TERM"]),
+            ("HUP", ["HUP", "TERM"]),
+            ("TERM", ["TERM"]),
+            ("", ["USR1", "USR2", "PIPE", "ALRM", "XCPU", "XFSZ", "VTALRM", "PROF", "IO", "PWR", "40", "TERM"]),
         ];
         foreach ((string ignored, string[] signals) in cases)
         {

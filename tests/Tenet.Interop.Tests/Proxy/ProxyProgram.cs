@@ -21,6 +21,8 @@ internal sealed class ProxyProgram : IAsyncDisposable
 
     public string Endpoint => $"127.0.0.1:{Port.ToString(CultureInfo.InvariantCulture)}";
 
+    public int ProcessId => _program.Id;
+
     public string Log => _program.Log;
 
     /// <summary>Starts <c>grpc-proxy</c> or <c>gateway</c> and waits until it serves.</summary>

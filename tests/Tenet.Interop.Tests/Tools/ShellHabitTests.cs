@@ -84,6 +84,14 @@ public sealed class ShellHabitTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_closed_standard_stream_is_like_dev_null()
+    {
+        await using ServerProcess member = await StartAsync();
+        ToolResult run = await RunAsync(member, "\"${ctl[@]}\" put k 1 >&- 2>&-; echo $?; \"${ctl[@]}\" put k <&-; echo $?; \"${ctl[@]}\" get k <&-");
+        Assert.Equal("0\n128\nk\n1\n", run.Output);
+    }
+
     private Task<ServerProcess> StartAsync()
     {
         Directory.CreateDirectory(_scratch["work"]);

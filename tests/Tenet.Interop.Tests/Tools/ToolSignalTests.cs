@@ -2,14 +2,14 @@ using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Tools;
 
-/// <summary>How tools that go on until they are ended take signals, started from a terminal and by a script in its background.</summary>
+/// <summary>How tools that go on until they are ended take signals, started from a terminal by a script in its background, and under nohup.</summary>
 public sealed class ToolSignalTests
 {
     private static readonly (string[] Command, string[] Signals)[] Cases =
     [
-        (["watch", "a", "--rev", "1"], ["USR1", "USR2", "TERM"]),
+        (["watch", "a", "--rev", "1"], ["USR1", "USR2", "PIPE", "ALRM", "40", "TERM"]),
         (["watch", "a", "--rev", "1"], ["QUIT"]),
-        (["watch", "a", "--rev", "1"], ["HUP"]),
+        (["watch", "a", "--rev", "1"], ["HUP", "TERM"]),
         (["lock", "job"], ["INT"]),
         (["lock", "job"], ["USR1", "TERM"]),
         (["lock", "job"], ["QUIT"]),
@@ -27,7 +27,7 @@ public sealed class ToolSignalTests
         List<Task<string>> ends = [];
         for (int i = 0; i < Cases.Length; i++)
         {
-            foreach (string start in new[] { "", "trap '' INT QUIT; " })
+            foreach (string start in new[] { "", "trap '' INT QUIT; ", "trap '' HUP TERM; " })
             {
                 foreach (ServerBinary tool in tools)
                     ends.Add(EndAsync(tool, server.Endpoint, start, Cases[i].Command, Cases[i].Signals));

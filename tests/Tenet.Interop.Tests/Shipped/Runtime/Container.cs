@@ -82,9 +82,12 @@ internal sealed class Container : IAsyncDisposable
     /// <summary>As <c>docker stop</c>; the exit code.</summary>
     public async Task<int> StopAsync()
     {
-        await Tool.SignalAsync(await FirstProcessAsync(), "TERM");
+        await SignalAsync("TERM");
         return await _program.EndsAsync();
     }
+
+    /// <summary>As <c>docker kill --signal</c>.</summary>
+    public async Task SignalAsync(string signal) => await Tool.SignalAsync(await FirstProcessAsync(), signal);
 
     public async ValueTask DisposeAsync()
     {
