@@ -1,7 +1,6 @@
 using System.Globalization;
 using Tenet.Foundation.Processes;
 using Tenet.Protocol.Accounting;
-using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Messages;
 
