@@ -175,7 +175,9 @@ public sealed class Port
                 connection.LocalEndPoint = ListenSocket.Unmapped(connection.LocalEndPoint);
                 connection.RemoteEndPoint = ListenSocket.Unmapped(connection.RemoteEndPoint);
                 DescriptorPlace place = DescriptorReserve.Place(connection, _callers);
-                if (place != DescriptorPlace.Regular)
+
+                // A spare connection is all that a reader of metrics needs.
+                if (place == DescriptorPlace.None || (place == DescriptorPlace.Spare && _callers == ListenerKind.Clients))
                 {
                     _warnings.TurnsAway();
                     OnShortage?.Invoke();

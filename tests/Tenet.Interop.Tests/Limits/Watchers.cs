@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.TestSupport.Http2;
 
