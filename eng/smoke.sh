@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Uses the three programs of a release on a platform where the tests do not run. Needs bash 3.2, curl and openssl. Every step runs, and each failure is named.
-#   usage: eng/smoke.sh DIRECTORY [wine]      (with wine: the programs for Windows, on Linux)
+#   usage: eng/smoke.sh DIRECTORY [LAUNCHER...]      (on Linux, wine runs the programs for Windows, and qemu-aarch64 those for ARM)
 set -uo pipefail
-programs=$(cd "${1:?usage: eng/smoke.sh DIRECTORY [wine]}" && pwd) || exit 2
-launcher=${2:-}
+programs=$(cd "${1:?usage: eng/smoke.sh DIRECTORY [LAUNCHER...]}" && pwd) || exit 2
+# bash 3.2 takes an empty array for an unset one.
+launcher=(env "${@:2}")
 extension=
 [[ ! -e $programs/tenet.exe ]] || extension=.exe
 work=$(mktemp -d)
@@ -12,14 +13,14 @@ pids=()
 trap 'kill -9 ${pids[@]+"${pids[@]}"} 2>/dev/null; wait 2>/dev/null; cd /; rm -rf "$work"' EXIT
 
 mkdir archive
-case $launcher$extension in
+case ${2:-}$extension in
   wine.exe) archive=file:///Z:$work/archive ;;
   .exe) archive=file:///$(cygpath -m "$work/archive") ;;
   *) archive=file://$work/archive ;;
 esac
 cluster=m1=http://127.0.0.1:21380,m2=http://127.0.0.1:22380,m3=http://127.0.0.1:23380
 
-run() { $launcher "$programs/$1$extension" "${@:2}"; }
+run() { "${launcher[@]}" "$programs/$1$extension" "${@:2}"; }
 # ctl NUMBER ARGUMENTS: calls that member.
 ctl() { run tenetctl --endpoints "127.0.0.1:2${1}379" --dial-timeout 20s --command-timeout 60s "${@:2}"; }
 says() { [[ $("${@:2}" | tr -d '\r') == *"$1"* ]]; }
@@ -29,7 +30,7 @@ is_ready() { curl -fs --noproxy '*' --max-time 5 "http://127.0.0.1:2${1}381/read
 
 # start NUMBER FLAGS
 start() {
-  $launcher "$programs/tenet$extension" --name "m$1" --data-dir "m$1" --listen-metrics-urls "http://127.0.0.1:2${1}381" \
+  "${launcher[@]}" "$programs/tenet$extension" --name "m$1" --data-dir "m$1" --listen-metrics-urls "http://127.0.0.1:2${1}381" \
     --listen-client-urls "http://127.0.0.1:2${1}379" --advertise-client-urls "http://127.0.0.1:2${1}379" \
     --listen-peer-urls "http://127.0.0.1:2${1}380" --initial-advertise-peer-urls "http://127.0.0.1:2${1}380" \
     --initial-cluster "m$1=http://127.0.0.1:2${1}380" "${@:2}" >>"m$1.log" 2>&1 </dev/null &
@@ -68,10 +69,18 @@ tls_with_client_certificates() {
       --trusted-ca-file tls.crt --client-cert-auth &&
     eventually is_ready 6 && ctl 6 "${tls[@]}" put key third && says third ctl 6 "${tls[@]}" get key
 }
+# Some of a member's work, such as the scrub, begins only a minute after its start. So one member runs beside all steps.
+a_member_starts_alone() { start 7 && eventually is_ready 7 && ctl 7 put key early && serves_since=$SECONDS; }
+it_still_serves_after_a_minute() {
+  [[ -n ${serves_since:-} ]] || return
+  while ((SECONDS < serves_since + 70)); do is_ready 7 && sleep 1 || return; done
+  has 7 key early && ctl 7 put key late
+}
 
 status=0
-for step in versions three_members_serve a_lease_expires the_console_and_metrics_answer a_killed_member_catches_up_by_snapshot compaction_and_defragmentation \
-  a_snapshot_is_restored the_archive_is_restored all_members_survive_a_kill a_lost_database_heals users_log_in tls_with_client_certificates; do
+for step in versions a_member_starts_alone three_members_serve a_lease_expires the_console_and_metrics_answer a_killed_member_catches_up_by_snapshot \
+  compaction_and_defragmentation a_snapshot_is_restored the_archive_is_restored all_members_survive_a_kill a_lost_database_heals users_log_in \
+  tls_with_client_certificates it_still_serves_after_a_minute; do
   if "$step" >step.log 2>&1; then
     echo "ok      ${step//_/ }"
   else

@@ -32,18 +32,8 @@ done
 ((${#platforms[@]} > 0)) || platforms=(linux-x64 linux-arm64 win-x64 osx-arm64)
 cd "$root"
 programs=(tenet tenetctl tenetutl)
-own_platform=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
+source eng/cross-compiler.sh
 build=(-c Release -v q -clp:NoSummary)
-
-# Sets `compiler` to what makes native programs for a platform.
-choose_compiler() {
-  compiler=()
-  [[ $1 == linux-* && $1 != "$own_platform" ]] || return 0
-  local tools=x86_64-linux-gnu
-  [[ $1 == linux-x64 ]] || tools=aarch64-linux-gnu
-  command -v "$tools-gcc" >/dev/null || fail "$1 needs $tools-gcc (Debian: gcc-${tools//_/-}). Install it, or name the other platforms"
-  compiler=(-p:CppCompilerAndLinker="$tools-gcc" -p:ObjCopyName="$tools-objcopy")
-}
 
 # A missing program is reported now, not after the compilers have run.
 check_tools() {

@@ -21,7 +21,7 @@ build_step() {
 build_projects() {
   local solution=Tenet.slnx projects
   print_heading
-  if ! values_of needs "$@" | grep -x solution >/dev/null; then
+  if ! is_needed solution "$@"; then
     projects=$(projects_of "$@" | tr ' ' '\n' | sort -u | sed -E 's|.*/(.*)|"&/\1.csproj"|' | paste -sd,)
     [[ -n $projects ]] || return 0
     solution=artifacts/jobs.slnf
@@ -30,18 +30,28 @@ build_projects() {
   build_step build "$build_budget" dotnet build $solution -c "$configuration" -v q -clp:NoSummary
 }
 
-# build_native JOBS...: compiles the programs from the assemblies that were just built, unless TENET_PROGRAMS names some. Sets $native_programs.
+# publish_once STEP FOLDER [PLATFORM]: compiles the programs from the assemblies that were just built.
 # Each commit changes their version. They are compiled again only if their sources have changed too.
-build_native() {
-  [[ -z ${TENET_PROGRAMS:-} ]] && values_of needs "$@" | grep -x native >/dev/null || return 0
-  native_programs=$PWD/artifacts/test-programs
-  [[ ! -e $native_programs/$native_key ]] || return 0
-  rm -rf "$native_programs"
+publish_once() {
+  [[ ! -e $2/$native_key ]] || return 0
+  rm -rf "$2"
   # The native compiler has fewer page faults if malloc keeps its memory, in huge pages.
   local malloc=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=0x40000000:glibc.malloc.top_pad=0x4000000
-  build_step native "$native_budget" env GLIBC_TUNABLES=$malloc \
-    NativeLineNumbers=false BuildProjectReferences=false RunAnalyzers=false IlcUseServerGc=false eng/publish.sh "$native_programs"
-  if [[ $native_key == "$(key_of_programs)" ]] && program_files present_files | none_edited; then touch "$native_programs/$native_key"; fi
+  build_step "$1" "$native_budget" env GLIBC_TUNABLES=$malloc \
+    NativeLineNumbers=false BuildProjectReferences=false RunAnalyzers=false IlcUseServerGc=false eng/publish.sh "${@:2}"
+  if [[ $native_key == "$(key_of_programs)" ]] && program_files present_files | none_edited; then touch "$2/$native_key"; fi
+}
+
+# build_native JOBS...: sets $native_programs and $arm_programs, unless TENET_PROGRAMS and TENET_ARM_PROGRAMS name some.
+build_native() {
+  if [[ -z ${TENET_PROGRAMS:-} ]] && is_needed native "$@"; then
+    native_programs=$PWD/artifacts/test-programs
+    publish_once native "$native_programs"
+  fi
+  if [[ -z ${TENET_ARM_PROGRAMS:-} ]] && is_needed native-arm "$@"; then
+    arm_programs=$PWD/artifacts/test-programs-arm64
+    publish_once native-arm "$arm_programs" linux-arm64
+  fi
 }
 
 key_of_programs() { { echo "$sdk" && program_files present_files | hash_files; } | digest; }

@@ -30,7 +30,7 @@ sources_of() {
 projects_of() {
   local project
   for project in $(values_of project "$@"); do echo "tests/Tenet.$project.Tests" tests/Tenet.TestSupport; done
-  ! values_of needs "$@" | grep -x native >/dev/null || echo "${programs[@]}"
+  ! needs_programs "$@" || echo "${programs[@]}"
 }
 
 # The two ways to list files below paths: those that exist, and those that differ from the commit $base. New files count in both.
@@ -45,13 +45,13 @@ source_files() {
 }
 
 # program_files LISTER: what the native programs are made from.
-program_files() { source_files "$1" "${programs[@]}" apps/native.proj eng/publish.sh eng/get-sysroot.sh; }
+program_files() { source_files "$1" "${programs[@]}" apps/native.proj eng/publish.sh eng/cross-compiler.sh eng/get-sysroot.sh; }
 
 # input_files LISTER JOB
 input_files() {
   local reads
   source_files "$1" "$(projects_of "$2" | xargs)"
-  ! has native "${field[$2.needs]}" || program_files "$1"
+  ! needs_programs "$2" || program_files "$1"
   mapfile -t reads < <(values_of reads "$2")
   ((${#reads[@]} == 0)) || "$1" "${reads[@]}"
 }
@@ -90,7 +90,7 @@ key_of() {
     cat .ci/allowed-skips
     input_files present_files "$job" | hash_files
     for need in ${field[$job.needs]}; do files_of "$need"; done | describe_outside
-    printf '%s\n' "${TENET_PROGRAMS:-}" "${TENET_RELEASE:-}" | describe_outside
+    printf '%s\n' "${TENET_PROGRAMS:-}" "${TENET_ARM_PROGRAMS:-}" "${TENET_RELEASE:-}" | describe_outside
   } | digest
 }
 

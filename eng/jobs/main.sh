@@ -16,6 +16,7 @@ source eng/jobs/quick.sh
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_TieredPGO=0
 # Tests run in directories of their own.
 [[ -z ${TENET_PROGRAMS:-} ]] || TENET_PROGRAMS=$(realpath -m "$TENET_PROGRAMS")
+[[ -z ${TENET_ARM_PROGRAMS:-} ]] || TENET_ARM_PROGRAMS=$(realpath -m "$TENET_ARM_PROGRAMS")
 configuration=Release allowed_skips=.ci/allowed-skips only='' after_job=true
 
 # Only this installs anything, and only the gate and `./dev tools` call it.

@@ -39,6 +39,7 @@ start_command() {
   # A test process ends before it pays to optimize each method that has run 30 times.
   variables=(DOTNET_TC_CallCountThreshold=0x1000 "JOB_RESULTS=$PWD/$results/$job")
   ! has native "${field[$job.needs]}" || variables+=("TENET_PROGRAMS=${native_programs:-${TENET_PROGRAMS:-}}")
+  ! has native-arm "${field[$job.needs]}" || variables+=("TENET_ARM_PROGRAMS=${arm_programs:-${TENET_ARM_PROGRAMS:-}}")
   env "${variables[@]}" timeout --kill-after=10 $((3 * ${field[$job.budget]} + grace)) "${holding_lock[@]}" "${command[@]}" &>"$results/$job/log" </dev/null &
 }
 

@@ -30,7 +30,7 @@ add_job() {
     field[$job.${setting%%=*}]=${setting#*=}
   done
   for need in ${field[$job.needs]}; do
-    has "$need" native solution "${all_tools[@]}" || refuse "tests/jobs.sh: $job needs '$need'. There are: native solution ${all_tools[*]}"
+    has "$need" native native-arm solution "${all_tools[@]}" || refuse "tests/jobs.sh: $job needs '$need'. There are: native native-arm solution ${all_tools[*]}"
   done
 }
 
@@ -64,6 +64,12 @@ filter_of() {
   done
   echo "$(tier_filter "${field[$job.tier]}")$others"
 }
+
+# is_needed NEED JOBS...
+is_needed() { values_of needs "${@:2}" | grep -x "$1" >/dev/null; }
+
+# needs_programs JOBS...: native ones, for any processor.
+needs_programs() { is_needed native "$@" || is_needed native-arm "$@"; }
 
 # files_of TOOL: nothing for a prerequisite that is built.
 files_of() { [[ -z ${tool_files[$1]:-} ]] || echo "${tool_files[$1]}"; }
