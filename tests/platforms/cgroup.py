@@ -60,7 +60,7 @@ def follow_memory(guest: Guest, member: Gateway) -> None:
     until("the cgroup reaches its limit", presses_on_limit)
     for _ in range(10):
         member.put("large", os.urandom(MIB))
-    assert counter(guest, "memory.events", "oom_kill") == 0
+    assert counter(guest, "memory.events", "oom_kill") == 0, "the kernel has killed the member"
 
 
 def follow_processor(guest: Guest, member: Gateway) -> None:
@@ -81,18 +81,18 @@ def main(architecture: str) -> None:
         guest.boot()
         guest.sh("echo 128M >pod/member/memory.max; echo 90000 100000 >pod/member/cpu.max")
         member = guest.start_member()
-        assert cores_of_member(guest) == 1
+        assert cores_of_member(guest) == 1, "the member does not count its cores by cpu.max"
         follow_memory(guest, member)
         follow_processor(guest, member)
 
         # The control: this kernel does kill a member above its limit.
         guest.sh("echo 8M >pod/member/memory.max")
         until("the kernel kills the member", lambda: "the member has ended with 137" in guest.console())
-        assert counter(guest, "memory.events", "oom_kill") > 0
+        assert counter(guest, "memory.events", "oom_kill") > 0, "the member was not killed for its memory"
         guest.sh("echo max >pod/member/memory.max")
         member = guest.start_member()
         require_plan(member, 192)
-        assert cores_of_member(guest) == 2
+        assert cores_of_member(guest) == 2, "the member does not count all cores without cpu.max"
         assert not missing(acknowledged, member.records("k/")), "writes are lost"
         print(f"Linux {guest.sh('uname -r')}: the member followed 128, 256 and 192 MiB, served with a tenth of a core, and kept {len(acknowledged)} writes")
 

@@ -54,7 +54,7 @@ class Guest:
                  "-device", "virtio-rng-pci"],
                 stdin=subprocess.PIPE, stdout=output, stderr=output, bufsize=0)
         self._answer(0)
-        assert self.sh("awk '/^KernelPageSize/ {print $2; exit}' /proc/self/smaps") == str(page_kibibytes)
+        assert self.sh("awk '/^KernelPageSize/ {print $2; exit}' /proc/self/smaps") == str(page_kibibytes), f"the pages do not have {page_kibibytes} KiB"
 
     def cut_power(self) -> None:
         """All is lost that the guest's kernel has not handed to its disk."""

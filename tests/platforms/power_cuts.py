@@ -9,6 +9,7 @@ import os
 import random
 import sys
 import threading
+import time
 from typing import Callable, Iterator, Sized
 
 from gateway import Failed, Gateway, Record, missing, until
@@ -26,6 +27,8 @@ defragmented: list[int] = []
 def write(member: Gateway) -> None:
     key = f"k/{next(numbers)}"
     acknowledged[key] = member.put(key, os.urandom(random.randrange(1 << random.randrange(4, 17))))
+    # Without a pause, the writers leave a defragmentation little of the guest's only core, and the database grows meanwhile.
+    time.sleep(random.uniform(0, 0.04))
 
 
 def keep_up(member: Gateway) -> None:
