@@ -8,7 +8,7 @@
 #   project=   X for tests/Tenet.X.Tests. Its sources, and those of all that it refers to, are the job's inputs
 #   tests=     parts of full names. Without it, the job has the project's tests that no other job of its tier names
 #   command=   a command in place of tests
-#   needs=     tools from the list below; `native` for the native programs; `solution` if every project must be built
+#   needs=     tools from the list below; `native` for the native programs, `native-arm` for those of linux-arm64; `solution` if every project must be built
 #   reads=     further inputs, as git's paths. Pages count only if they are named here
 #   alone=yes  nothing runs beside it, because it compiles or brings its own load
 #   jit=slow   it starts so many programs that it takes minutes without the native ones. ./dev test then skips it
@@ -30,8 +30,10 @@ tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/te
 tool dns           /usr/sbin/dnsmasq
 tool firewall      /usr/sbin/{nft,mkfs.ext4}
 tool release-tools /usr/bin/rpmbuild ~/.cache/tenet-release/bin/{helm,actionlint}
-tool image-tools   /usr/bin/{buildah,bwrap} ~/.cache/tenet-images/{complete,kubeadm/bin/kubeadm}
+tool image-tools   /usr/bin/{buildah,bwrap} ~/.cache/tenet-images/{complete,fips.so,kubeadm/bin/kubeadm}
 tool node          ~/.cache/tenet-node/{kube/bin/kubelet,debian/usr/bin/containerd}
+tool arm           /usr/bin/{aarch64-linux-gnu-gcc,qemu-aarch64} ~/.cache/tenet-arm/root ~/.cache/tenet-sysroot/linux-arm64/lib64/libc.so.6
+tool guests        /usr/bin/qemu-system-{x86_64,aarch64} /usr/sbin/mkfs.{ext4,xfs,btrfs} ~/.cache/tenet-guests/{amd64,arm64}
 
 area engine
 gate foundation       10s  project=Foundation reads='*.md docs bench'
@@ -165,6 +167,7 @@ gate shipped-files    30s  project=Interop needs="$images" tests=.Shipped.
 long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads="$packages" alone=yes
 long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .MonitoringTests.' \
   reads="$release docs/migration.md docs/operations/README.md"
+long bare-containers 120s  project=Interop needs="$images" tests='.Shipped.ProcessTests. .Shipped.OpenSslTests.' reads="$release"
 long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md docs/operations/backup.md docs/operations/machines.md" alone=yes
 long service-backup  200s  project=Interop needs="$images" tests=.ServiceBackupTests. reads="$release" alone=yes
 long ipv6-machines   160s  project=Interop needs="$images dns" tests=.Ipv6MachineTests. reads="$release README.md docs/operations/production.md" alone=yes
@@ -191,6 +194,13 @@ long kube-apiserver   90s  project=Interop needs='native etcd field' tests=.Issu
 long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.Real_programs
 long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
+
+area platforms
+stories='tests/platforms :!*.md'
+long arm             120s  command='tests/platforms/run.sh arm-smoke arm-mixed arm-crowd' needs='native native-arm etcd arm' reads="eng/smoke.sh $stories" alone=yes
+long power-cuts      280s  command='tests/platforms/run.sh power-cuts:amd64:btrfs:6 power-cuts:amd64:xfs:6 power-cuts:amd64:ext4:6' needs='native guests' reads="$stories" alone=yes
+long cgroup           80s  command='tests/platforms/run.sh cgroup:amd64' needs='native guests' reads="$stories" alone=yes
+long arm-kernel      180s  command='tests/platforms/run.sh power-cuts:arm64:xfs:6 cgroup:arm64' needs='native-arm arm guests' reads="$stories" alone=yes
 
 area soak
 long soak            300s  command='tests/Tenet.Soak/run.sh 3 --seed 1' needs='native clients firewall' reads='tests/Tenet.Soak tests/Tenet.Simulation/Checking :!*.md' alone=yes
