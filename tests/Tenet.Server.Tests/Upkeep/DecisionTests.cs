@@ -73,22 +73,25 @@ public sealed class DecisionTests
             Assert.DoesNotContain("Upkeep compacts", new LimitAdvice(alone, disk).ToMessage().Summary, StringComparison.Ordinal);
     });
 
-    [Fact]
-    public void A_deletion_is_advised_only_for_a_disk_that_would_take_writes_afterwards()
+    [Theory]
+    [InlineData(4_096, 500_000)]
+    [InlineData(16_384, 700_000)]
+    [InlineData(65_536, 1_500_000)]
+    public void A_deletion_is_advised_only_for_a_disk_that_would_take_writes_afterwards(int pageSize, long fileBytes)
     {
         for (long free = 0; free < 8 << 20; free += 4096)
         {
-            if (Advice(free, used: 500_000).Steps.Contains(SpaceSteps.DeleteKeys))
-                Assert.False(Advice(free, used: 32_768).IsFull, $"{free} bytes are free");
+            if (Advice(free, used: fileBytes).Steps.Contains(SpaceSteps.DeleteKeys))
+                Assert.False(Advice(free, used: 8 * pageSize).IsFull, $"{free} bytes are free");
         }
 
-        Assert.Equal([SpaceSteps.Raise], Advice(free: 2 << 20, used: 500_000).Steps);
-        Assert.Contains(SpaceSteps.DeleteKeys, Advice(free: 4 << 20, used: 500_000).Steps);
+        Assert.Equal([SpaceSteps.Raise], Advice(free: 2 << 20, used: fileBytes).Steps);
+        Assert.Contains(SpaceSteps.DeleteKeys, Advice(free: 4 << 20, used: fileBytes).Steps);
 
-        static SpaceLimit Advice(long free, long used)
+        SpaceLimit Advice(long free, long used)
         {
-            DiskSpace disk = DiskSpace.Unknown.Next(500_000, free, hasCopy: false);
-            UpkeepDecision decision = new(new() { FileBytes = 500_000, Pages = new(used), MemoryLimit = Size, Disk = disk, WriteBytesMax = 1 << 20 });
+            DiskSpace disk = DiskSpace.Unknown.Next(fileBytes, free, hasCopy: false);
+            UpkeepDecision decision = new(new() { FileBytes = fileBytes, PageSize = pageSize, Pages = new(used), MemoryLimit = Size, Disk = disk, WriteBytesMax = 1 << 20 });
             return new LimitAdvice(decision, decision.Limits.Single(static limit => limit.Name == SpaceLimits.Disk)).ToMessage();
         }
     }
