@@ -21,8 +21,7 @@ internal sealed class TestMember : IDisposable
         VirtualClock? clock = null,
         Func<MemberEnvironment, MemberEnvironment>? replace = null)
     {
-        // Continuations run where the result is given, not in a queue of the test runner.
-        SynchronizationContext.SetSynchronizationContext(null);
+        Continuations.RunInline();
         Disk = disk ?? new SimFileSystem();
         Clock = clock ?? new VirtualClock();
         MemberOptions options = Options;
@@ -52,7 +51,7 @@ internal sealed class TestMember : IDisposable
 
     public RecordingLog Log { get; } = new();
 
-    public TestCall Call { get; }
+    public TestCall Call => Continuations.InlineFor(field);
 
     public Member Member { get; }
 
@@ -88,6 +87,7 @@ internal sealed class TestMember : IDisposable
     /// <returns>Whether any of them had something to do.</returns>
     public bool Round()
     {
+        Continuations.RunInline();
         bool worked = false;
         foreach (ITurn turn in _turns)
         {
