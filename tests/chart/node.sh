@@ -219,7 +219,7 @@ fi
 # As process 1, this takes all others with it when it ends.
 trap 'exit 130' INT TERM
 cd "$NODE"
-export HOME=$NODE KUBECONFIG=$NODE/kubeconfig GOGC=400
+export CACHE=$HOME/.cache HOME=$NODE KUBECONFIG=$NODE/kubeconfig GOGC=400
 # Pods have cgroups of their own, so this lets them go before the control plane and the command.
 renice 5 $$ >/dev/null
 prepare_machine

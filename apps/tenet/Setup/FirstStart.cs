@@ -41,7 +41,10 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             Warn($"warning: {member.AdvertisePeerUrls[0]} is no address of this machine. Unless NAT leads it here, nobody will reach this member");
         if (installation is { Service: not null, Machine.Options.Archive: S3Store } && ServiceVariables.HasSession)
             Warn("warning: the credentials with AWS_SESSION_TOKEN expire, so they are not saved. The service needs a role of the machine, or keys that last");
-        if (installation.Machine.Options.Archive is AzureStore && new AzureVariables(Environment.GetEnvironmentVariable).SasExpiry is { } expiry)
+        bool runsAlready = flags.Starts && installation.Service is null && await Own.HasItsPlaceAsync();
+        if (runsAlready && installation.UsesObjectStore)
+            Warn("warning: the member keeps the credentials with which it was started. To change them, stop it, and repeat this command");
+        else if (installation.Machine.Options.Archive is AzureStore && new AzureVariables(Environment.GetEnvironmentVariable).SasExpiry is { } expiry)
             Warn($"warning: the SAS expires at {expiry.UtcDateTime:s}Z, and the backup stops then. Run 'tenet init' with a new one before, or use a managed identity");
         string settings = $"Its settings are in {installation.ConfigurationPath}.";
         if (flags.Directory != MachineLayout.SystemDirectory)
@@ -56,7 +59,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         }
 
         string serves = $"{member.Name} serves at {member.AdvertiseClientUrls[0]}. {settings}\nFor the console in a browser, run 'tenetctl console'.\n";
-        if (installation.Service is null && await Own.HasItsPlaceAsync())
+        if (runsAlready)
         {
             Print($"{member.Name} runs already. {settings}\n{more}");
             return ExitCode.Success;
@@ -71,7 +74,8 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
                 return await running;
             if (SetsUpBackup && await ArchiveObstacleAsync() is { } obstacle)
                 Warn($"warning: {member.Name} has no backup, because {obstacle}");
-            Print($"{serves}There is no tenet.service, so it runs until this command ends. To start it again, run 'tenet --config-file' with that file.\n{more}");
+            string variables = installation.UsesObjectStore ? ", and with this shell's variables for the archive" : "";
+            Print($"{serves}There is no tenet.service, so it runs until this command ends. To start it again, run 'tenet --config-file' with that file{variables}.\n{more}");
             return await running;
         }
 

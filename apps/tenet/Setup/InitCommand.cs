@@ -78,7 +78,7 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
 
         interruption.Dispose();
         string said = string.Concat(remarks.Select(static remark => remark + "\n")) + installation.WhatIsKept();
-        return await new FirstStart(installation, _setup, invocation, runMember).RunAsync(said + NextSteps(installation.Machine) + WhatToKeep(installation.Machine));
+        return await new FirstStart(installation, _setup, invocation, runMember).RunAsync(said + NextSteps(installation.Machine) + WhatToKeep(installation));
     }
 
     private async Task StageAsync(Installation installation, SetupStep step, Founding founding, byte[]? keys)
@@ -109,11 +109,11 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
             """;
     }
 
-    private static string WhatToKeep(Machine machine)
+    private static string WhatToKeep(Installation installation)
     {
-        string keep = $"\nKeep a copy of {machine.Files[MachineLayout.ArchiveKeys]} away from these machines.";
-        return machine.Options.Archive is { } archive
-            ? $"{keep} With it and the archive at {archive.Place},\n'tenet init --restore' brings back everything: keys, users, the CA and the settings.\n"
+        string keep = $"\nKeep a copy of {installation.Machine.Files[MachineLayout.ArchiveKeys]} away from these machines.";
+        return installation.ArchivePlace is { } archive
+            ? $"{keep} With it and the archive at {archive},\n'tenet init --restore' brings back everything: keys, users, the CA and the settings.\n"
             : $"{keep} With it and a snapshot,\n'tenet init --snapshot' brings back everything. For a continuous backup, run 'tenet init --backup-url URL' on each machine.\n";
     }
 }

@@ -66,6 +66,9 @@ internal sealed class Installation : IDisposable
 
     public bool UsesObjectStore => Machine.Options.Archive is not (null or DirectoryStore);
 
+    /// <summary>Where a restore finds the archive; null if there is none. Only the URL of an object store has its account and its endpoint.</summary>
+    public string? ArchivePlace => UsesObjectStore ? _draft.Values.Text("backup-url") : Machine.Options.Archive?.Place;
+
     /// <summary>Takes back the reservation that this command has made for a machine that was set up; null if it has made none.</summary>
     public Action? ReleaseArchive { get; private set; }
 

@@ -19,15 +19,13 @@ internal abstract record ArchiveAddress
         if (url.Host.Length == 0 || url.UserInfo.Length > 0 || !url.IsDefaultPort)
             throw Malformed();
         Dictionary<string, string> query = QueryOf(url);
-        Uri? endpoint = query.Remove("endpoint", out string? given) ? EndpointOf(given) ?? throw Malformed() : null;
-        if (url.Scheme == "s3" && query.Count == 0)
-            return new InS3(url.Host, path, endpoint);
-
-        // A query of the endpoint would be a SAS, and the URL is no place for a secret.
-        query.Remove("account", out string? account);
-        if (url.Scheme == "azblob" && query.Count == 0 && endpoint is not { Query.Length: > 0 } && (account is null || InAzure.IsAccount(account)))
-            return new InAzure(url.Host, path, account, endpoint);
-        throw Malformed();
+        Uri? endpoint = query.Remove("endpoint", out string? given) ? EndpointOf(given) ?? throw Malformed("The endpoint must begin with http:// or https://, and have no user") : null;
+        return url.Scheme switch
+        {
+            "s3" => query.Count == 0 ? new InS3(url.Host, path, endpoint) : throw Malformed("The query may have only endpoint"),
+            "azblob" => ContainerOf(url.Host, path, query, endpoint),
+            _ => throw Malformed(),
+        };
     }
 
     /// <summary>Null unless the text is an http or https URL without a user.</summary>
@@ -55,10 +53,18 @@ internal abstract record ArchiveAddress
         return query;
     }
 
+    private static InAzure ContainerOf(string container, string prefix, Dictionary<string, string> query, Uri? endpoint)
+    {
+        // A query of the endpoint would be a SAS, and the URL is no place for a secret.
+        query.Remove("account", out string? account);
+        if (query.Count > 0 || endpoint is { Query.Length: > 0 })
+            throw Malformed("The query may have only account and endpoint");
+        return account is null || InAzure.IsAccount(account) ? new InAzure(container, prefix, account, endpoint) : throw Malformed("The account has 3 to 24 small letters and digits");
+    }
+
     // The message does not contain the address, because any part of it might be a secret.
-    private static FormatException Malformed() =>
-        new($"this is not the address of an archive: use {Forms}. Another server than Amazon's or Azure's takes endpoint=http://HOST:PORT in the query. "
-            + "Credentials and region belong in the AWS_* or AZURE_* variables, or in ~/.aws");
+    private static FormatException Malformed(string rule = "Another server than Amazon's or Azure's takes endpoint=http://HOST:PORT in the query") =>
+        new($"this is not the address of an archive: use {Forms}. {rule}. Credentials and region belong in the AWS_* or AZURE_* variables, or in ~/.aws");
 
     internal sealed record InDirectory(string Path) : ArchiveAddress;
 

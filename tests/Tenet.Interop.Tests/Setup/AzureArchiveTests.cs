@@ -57,6 +57,8 @@ public sealed class AzureArchiveTests
         Array.ForEach([lost, refused, next], static machine => machine.Variables["AZURE_STORAGE_KEY"] = Azurite.Key);
         string url = $"azblob://backups?account=tenet&endpoint={store.Url}";
         await lost.ServeAsync("init", "--backup-url", url, "--backup-interval", "1s");
+        Assert.All([$"the archive at {url},", "with this shell's variables"], text => Assert.Contains(text, lost.Member!.Log));
+        Assert.Contains("keeps the credentials with which it was started", (await lost.RunAsync("tenet", "init")).Errors);
         await lost.ControlAsync("put", "a", "1");
         await lost.ControlAsync("backup", "status");
         await lost.Member!.StopAsync();

@@ -133,8 +133,22 @@ public sealed class AzureCredentialTests : ContainerTests
     public async Task A_refusal_that_quotes_the_request_gives_no_SAS_away()
     {
         Server.Before = static (request, _) => FakeAzure.Refuse(request, 403, "AuthenticationFailed", $"not {request.Query["sig"]} or {request.Target.Split("sig=")[1]}");
-        string message = await FailureAsync(() => Store("AZURE_STORAGE_SAS_TOKEN=?se=2020-01-01T00%3A00Z&sig=secret%2Bsignature").List("", default));
-        Assert.EndsWith("not *** or ***. The SAS in AZURE_STORAGE_SAS_TOKEN has expired at 2020-01-01T00:00Z: make a new one", message);
+        Assert.Contains("not *** or ***. Check that the SAS", await FailureAsync(() => Store("AZURE_STORAGE_SAS_TOKEN=?sig=secret%2Bsignature").List("", default)));
+        Assert.Equal(
+            "cannot list azblob://container/: the SAS in AZURE_STORAGE_SAS_TOKEN has expired at 2020-01-01T00:00Z: make a new one",
+            await FailureAsync(() => Store("AZURE_STORAGE_SAS_TOKEN=se=2020-01-01T00%3A00Z&sig=secret").List("", default)));
+    }
+
+    [Fact]
+    public async Task An_identity_that_has_worked_is_not_reported_as_missing()
+    {
+        Tokens.Life = TimeSpan.Zero;
+        AzureStore store = Store(WithMachineIdentity);
+        store.List("", default);
+        Tokens.Before = static (request, _) => request.Answer(500);
+        Assert.EndsWith(
+            "the managed identity gets no new token: the server answers 500 InternalServerError. The server is busy or failing: try again later",
+            await FailureAsync(() => store.List("", default)));
     }
 
     [Theory]
@@ -150,16 +164,17 @@ public sealed class AzureCredentialTests : ContainerTests
     }
 
     [Theory]
-    [InlineData("azblob://container?sig=secret")]
-    [InlineData("azblob://container?account=secret.example")]
-    [InlineData("azblob://container?account=one&account=secret")]
-    [InlineData("azblob://container?endpoint=https://host/%3Fsig=secret")]
-    [InlineData("azblob://name:secret@container")]
-    [InlineData("https://secret.blob.core.windows.net/container")]
-    public void A_malformed_URL_is_refused_and_not_quoted(string url)
+    [InlineData("azblob://container?sig=secret", "only account and endpoint")]
+    [InlineData("azblob://container?endpoint=https://host/%3Fsig=secret", "only account and endpoint")]
+    [InlineData("azblob://container?endpoint=secret.blob.core.windows.net", "must begin with http:// or https://")]
+    [InlineData("azblob://container?account=secret.example", "3 to 24 small letters")]
+    [InlineData("azblob://container?account=one&account=secret", "azblob://CONTAINER/PREFIX?account=NAME")]
+    [InlineData("azblob://name:secret@container", "Credentials and region belong")]
+    [InlineData("https://secret.blob.core.windows.net/container", "azblob://CONTAINER/PREFIX?account=NAME")]
+    public void A_malformed_URL_is_refused_and_not_quoted(string url, string rule)
     {
         string message = Assert.Throws<FormatException>(() => ArchiveAddress.Parse(url)).Message;
-        Assert.Contains("azblob://CONTAINER/PREFIX?account=NAME", message);
+        Assert.Contains(rule, message);
         Assert.DoesNotContain("secret", message);
     }
 }

@@ -50,6 +50,9 @@ public sealed class AzuriteTests
         Assert.Contains("a member rwdl", await WritingAsync($"AZURE_STORAGE_SAS_TOKEN={Azurite.Sas("rl", DateTimeOffset.UtcNow.AddHours(1))}"));
         Assert.Contains("has expired at", await WritingAsync($"AZURE_STORAGE_SAS_TOKEN={Azurite.Sas("rwdl", DateTimeOffset.UtcNow.AddHours(-1))}"));
 
+        using AzureStore tooDeep = OpenAzure($"{server.Url}/{Azurite.Container}", Patient, server.Authority, $"AZURE_STORAGE_KEY={Azurite.Key}");
+        Assert.Contains("without the container", await FailureAsync(() => tooDeep.List("", default)));
+
         using AzureStore connected = OpenAzure(
             $"azblob://{Azurite.Container}", Patient, server.Authority, $"AZURE_STORAGE_CONNECTION_STRING=AccountName={Azurite.Account};AccountKey={Azurite.Key};BlobEndpoint={server.Endpoint};\n");
         Assert.Empty(connected.List("", default));

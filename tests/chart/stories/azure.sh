@@ -3,7 +3,7 @@
 account=tenettest secret=key-of-the-tests
 host=${API_SERVER#https://}
 endpoint=http://$host:10000/$account
-AZURITE_ACCOUNTS="$account:$(printf %s $secret | base64)" node ~/.cache/tenet-azurite/node_modules/azurite/dist/src/blob/main.js \
+AZURITE_ACCOUNTS="$account:$(printf %s $secret | base64)" node "$CACHE/tenet-azurite/node_modules/azurite/dist/src/blob/main.js" \
   --disableTelemetry --inMemoryPersistence --silent --blobHost "$host" &
 
 create_container() {

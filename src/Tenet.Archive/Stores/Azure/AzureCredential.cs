@@ -69,9 +69,10 @@ internal sealed class SharedAccess(string text, string variable) : AzureCredenti
 
     public override string?[] Secrets => [Field("sig"), Decoded("sig")];
 
-    public override string WhenUnknown => Expiry < DateTimeOffset.UtcNow
-        ? $"The SAS in {variable} has expired at {Decoded("se")}: make a new one"
-        : $"Check that the SAS in {variable} is for this container, and is still valid";
+    /// <summary>Null unless it says that it has expired.</summary>
+    public string? WhenExpired => Expiry < DateTimeOffset.UtcNow ? $"the SAS in {variable} has expired at {Decoded("se")}: make a new one" : null;
+
+    public override string WhenUnknown => $"Check that the SAS in {variable} is for this container, and is still valid";
 
     public override string WhenForbidden => $"The SAS in {variable} must be for the container and its blobs. A reader needs the permissions rl, and a member rwdl";
 

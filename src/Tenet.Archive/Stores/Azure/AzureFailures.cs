@@ -60,6 +60,10 @@ internal static class AzureFailures
             return $"the server's answer is spoilt: {spoilt.Message}. Check the endpoint, and any proxy before it";
         if (Find<AzureRefusalException>(failure) is not { } refusal)
             return DescribeTransport(failure, credential is null ? "its address" : "the account's name or the endpoint");
+        if (refusal.Status == HttpStatusCode.Forbidden && credential is SharedAccess { WhenExpired: { } expired })
+            return expired;
+        if (refusal.Code is null && KindOfStatus(refusal.Status) == FailureKind.Busy)
+            return $"the server answers {(int)refusal.Status} {refusal.Status}{BusyAdvice}";
         if (refusal.Code is null)
             return $"the server answers {(int)refusal.Status} {refusal.Status}, without an error of Azure. Check the endpoint, and any proxy before it";
         string text = Line(refusal.Message) is { Length: > 0 } line ? $": {line}" : "";
@@ -69,6 +73,7 @@ internal static class AzureFailures
     private static string Advice(AzureRefusalException refusal, AzureCredential credential) => refusal.Code switch
     {
         "ContainerNotFound" => ". Create the container, or correct its name",
+        "BlobNotFound" or "InvalidUri" => ". The endpoint must be that of the account, without the container",
         "AuthenticationFailed" when (refusal.ServerTime - DateTimeOffset.UtcNow)?.Duration() > SkewMax && credential is SharedKey => ". Set the clock of this machine",
         "AuthenticationFailed" or "InvalidAuthenticationInfo" => $". {credential.WhenUnknown}",
         "AuthorizationPermissionMismatch" or "AuthorizationResourceTypeMismatch" or "AuthorizationServiceMismatch" => $". {credential.WhenForbidden}",

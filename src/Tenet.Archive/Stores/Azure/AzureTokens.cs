@@ -70,7 +70,7 @@ internal sealed class AzureTokens(AzureIdentity identity, HttpClient http, Store
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw new CredentialsException(identity.WhenWithoutToken, failure);
+            throw new CredentialsException(_lastText is null ? identity.WhenWithoutToken : $"{identity.Name} gets no new token", failure);
         }
     }
 
