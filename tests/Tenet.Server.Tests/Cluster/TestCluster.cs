@@ -21,7 +21,7 @@ internal sealed class TestCluster
 
     public TestCluster(int count = 3, Func<MemberOptions, MemberOptions>? configure = null, ulong seed = 1)
     {
-        Continuations.RunInline();
+        SynchronizationContext.SetSynchronizationContext(null);
         _configure = configure ?? (static options => options);
         Seed = seed;
         Network = new TestNetwork(Clock);
@@ -41,7 +41,7 @@ internal sealed class TestCluster
 
     public List<ClusterMemberUnderTest> Members { get; } = [];
 
-    public TestCall Call { get => Continuations.InlineFor(field); } = new();
+    public TestCall Call { get; } = new();
 
     public ClusterMemberUnderTest this[int index] => Members[index];
 
@@ -74,7 +74,6 @@ internal sealed class TestCluster
     /// <summary>All turns once, and what they sent.</summary>
     public bool Round()
     {
-        Continuations.RunInline();
         bool worked = false;
         foreach (ClusterMemberUnderTest member in Members)
             worked |= member.RunTurns();

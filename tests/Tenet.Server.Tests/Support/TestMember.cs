@@ -21,7 +21,8 @@ internal sealed class TestMember : IDisposable
         VirtualClock? clock = null,
         Func<MemberEnvironment, MemberEnvironment>? replace = null)
     {
-        Continuations.RunInline();
+        // Continuations run where the result is given, not in a queue of the test runner.
+        SynchronizationContext.SetSynchronizationContext(null);
         Disk = disk ?? new SimFileSystem();
         Clock = clock ?? new VirtualClock();
         MemberOptions options = Options;
@@ -51,7 +52,7 @@ internal sealed class TestMember : IDisposable
 
     public RecordingLog Log { get; } = new();
 
-    public TestCall Call => Continuations.InlineFor(field);
+    public TestCall Call { get; }
 
     public Member Member { get; }
 
@@ -87,7 +88,6 @@ internal sealed class TestMember : IDisposable
     /// <returns>Whether any of them had something to do.</returns>
     public bool Round()
     {
-        Continuations.RunInline();
         bool worked = false;
         foreach (ITurn turn in _turns)
         {
