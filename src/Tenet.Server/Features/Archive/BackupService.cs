@@ -49,7 +49,10 @@ internal sealed class BackupService(MemberOptions options, TimeProvider clock, M
         if (!facts.IsWriter)
             return response;
         response.Oldest = PointOf(facts.Oldest);
-        response.Archived = facts is { Archived: { } archived, CompleteAt: { } time } ? PointOf(archived with { Time = time }) : null;
+
+        // A first copy that was made after the last write began has the state of its own time.
+        if (facts is { Archived: { } archived, CompleteAt: { } time, Oldest: { } oldest })
+            response.Archived = PointOf(archived with { Time = oldest.Time > time ? oldest.Time : time });
         response.Copy = PointOf(facts.Copy);
         response.Proof = PointOf(facts.Proof);
         response.IsProving = facts.IsProving;
