@@ -19,6 +19,7 @@ internal sealed record ErrorCatalogue(string Title, string Source)
     [
         new("etcd's errors", "Tenet.Protocol/Errors/EtcdErrors.cs"),
         new("Memory and space", "Tenet.Protocol/Errors/LimitErrors.cs"),
+        new("Writes with an ID", "Tenet.Protocol/Errors/OnceErrors.cs"),
         new("Other errors of a member", "Tenet.Server/Core/Errors/MemberErrors.cs"),
         new("Locks and elections", "Tenet.Server/Core/Services/Recipes/RecipeErrors.cs"),
         new("Times of revisions", "Tenet.Server/Features/Journal/JournalErrors.cs"),

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation;
+using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Protocol.Calls;
 
@@ -24,6 +25,9 @@ internal abstract class MethodRoute(string path, Right right, int bodyBytesMax, 
 
     /// <summary>The fields of its request that are messages.</summary>
     public Nesting Nesting { get; init; } = Nesting.None;
+
+    /// <summary>For a write with an ID: the row of etcd's method. The gate, the audit log and the metrics see only that one.</summary>
+    public MethodRoute? StandsFor { get; init; }
 
     /// <summary>True if etcd does not have it.</summary>
     public bool IsOwn => Path.StartsWith("/tenetpb.", StringComparison.Ordinal);
@@ -61,8 +65,18 @@ internal sealed class Route<TRequest, TResponse> : MethodRoute
 
     public override Type RequestType => typeof(TRequest);
 
+    /// <summary>Adds the row of the same write with an ID.</summary>
+    public Route<TRequest, TResponse> Once(List<MethodRoute> table) => new(table, $"/tenetpb.Once{Path[Path.LastIndexOf('/')..]}", Right, BodyBytesMax, Audit)
+    {
+        StandsFor = this,
+        IsCheckedLate = IsCheckedLate,
+        IsQuick = IsQuick,
+        KeepsConnection = KeepsConnection,
+        Nesting = Nesting,
+    };
+
     public override MethodDescriptor Describe() =>
-        FindBeside(new TRequest()) ?? FindBeside(new TResponse()) ?? throw new InvariantException($"{Path} is not in the .proto file of its request or its response");
+        FindBeside(StandsFor is null ? new TRequest() : new TicketRequest()) ?? FindBeside(new TResponse()) ?? throw new InvariantException($"{Path} is not in the .proto file of its request or its response");
 
     public override ByteString? AuditedPrefixOf(IMessage? request) => request is TRequest typed ? AuditedPrefix?.Invoke(typed) : null;
 

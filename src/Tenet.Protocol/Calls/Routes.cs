@@ -172,6 +172,20 @@ internal static class Routes
     public static readonly Route<ResignRequest, ResignResponse> Resign = new(Rows, "/v3electionpb.Election/Resign", Named, Any, AuditClass.Write)
     { Json = "/v3/election/resign", Nesting = Nesting.In(1) };
 
+    public static readonly Route<TicketRequest, TicketResponse> Ticket = new(Rows, "/tenetpb.Once/Ticket", User, Small, AuditClass.None) { IsQuick = true };
+
+    public static readonly Route<PutRequest, PutResponse> PutOnce = Put.Once(Rows);
+
+    public static readonly Route<DeleteRangeRequest, DeleteRangeResponse> DeleteRangeOnce = DeleteRange.Once(Rows);
+
+    public static readonly Route<TxnRequest, TxnResponse> TxnOnce = Txn.Once(Rows);
+
+    public static readonly Route<CompactionRequest, CompactionResponse> CompactOnce = Compact.Once(Rows);
+
+    public static readonly Route<LeaseGrantRequest, LeaseGrantResponse> LeaseGrantOnce = LeaseGrant.Once(Rows);
+
+    public static readonly Route<LeaseRevokeRequest, LeaseRevokeResponse> LeaseRevokeOnce = LeaseRevoke.Once(Rows);
+
     public static readonly Route<RevisionAtRequest, RevisionAtResponse> RevisionAt = new(Rows, "/tenetpb.History/RevisionAt", User, Small, AuditClass.None)
     { Json = "/v3/tenet/history/revision-at", IsRead = true, Nesting = Nesting.In(1) };
 
