@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks floor.pml with Spin for each line of cases.txt.
+# Checks a model with Spin for each line of cases.txt.
 #   check.sh [--trace] [PATTERN]   only the cases whose names match; --trace prints the steps that lead to each finding
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -8,28 +8,36 @@ trace=
 pattern=${1:-.}
 command -v spin >/dev/null || { echo "Spin is missing. Run ./dev tools spin." >&2; exit 1; }
 
-# README.md explains each of them.
-defaults=(MEMBERS=3 TERMS=3 CAMPAIGNS=2 CANDIDATES=ALL WRITES=1 FIRST=ALL SECOND=ALL HEARD=ALL
-  {EMPTY,IN_ORDER,ADD,REMOVE,LATE,RETAKE,WITNESS,OLD_WITNESS,ASK_PENDING,EXCUSE_NO_COPY,EXCUSE_REMOVED}"=0"
-  {ONLY_WITHHOLD_VOTE,ASK_FEW,ANY_ORDER,IGNORE_PENDING,COUNT_IN_UNION,HEAR_REMOVED,TRUST_HEARTBEATS}"=0"
-  {SPARE_ANY,SPARE_IN_ODD,SPARE_IN_TWO_LISTS,SPARE_IN_SAME_TERM,IMMORTAL_VOTES,STALE_HEARTBEAT,HIDDEN_CHANGE}"=0"
-  {UNNOTICED,KEEPER,LEARNER,KEEPER_LEAVES,ONE_QUESTION,VOTE_AT_ONCE,VOTE_FOR_ITSELF,HEED_LEARNERS,KEEP_EVIDENCE}"=0")
+# The parameters of each model. README.md explains them.
+declare -A defaults
+define() { defaults[$1]=${*:2}; }
+define floor MEMBERS=3 TERMS=3 CAMPAIGNS=2 CANDIDATES=ALL WRITES=1 FIRST=ALL SECOND=ALL HEARD=ALL \
+  {EMPTY,IN_ORDER,ADD,REMOVE,LATE,RETAKE,WITNESS,OLD_WITNESS,ASK_PENDING,EXCUSE_NO_COPY,EXCUSE_REMOVED}"=0" \
+  {ONLY_WITHHOLD_VOTE,ASK_FEW,ANY_ORDER,IGNORE_PENDING,COUNT_IN_UNION,HEAR_REMOVED,TRUST_HEARTBEATS}"=0" \
+  {SPARE_ANY,SPARE_IN_ODD,SPARE_IN_TWO_LISTS,SPARE_IN_SAME_TERM,IMMORTAL_VOTES,STALE_HEARTBEAT,HIDDEN_CHANGE}"=0" \
+  {UNNOTICED,KEEPER,LEARNER,KEEPER_LEAVES,ONE_QUESTION,VOTE_AT_ONCE,VOTE_FOR_ITSELF,HEED_LEARNERS,KEEP_EVIDENCE}"=0"
+define proposals TERMS=2 CALLS=2 SENDS=3 RECEIPTS=1 \
+  {OLD,RESTART,SNAPSHOT,CANCEL,DOUBLE_PLAIN}"=0" \
+  {PASS_ON,TAKE_ANY_NUMBER,FENCE_NOT_TAKEN,ANY_RECEIPT_TERM,ANY_RECEIPT_NUMBER,DEAD_AT_RECEIPT,DEAD_AT_ELECTION}"=0" \
+  {IGNORE_SNAPSHOT,ONLY_LATER_SNAPSHOT,REPEAT_PLAIN,REPEAT_CANCELLED,KEEP_COUNTER}"=0"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
-cp "$here/floor.pml" .
+cp "$here"/*.pml .
 
-# write_case EXPECTED SETTING...
+# write_case MODEL EXPECTED SETTING...
 write_case() {
-  local setting
-  echo "#define EXPECT $1"
-  for setting in "${defaults[@]}" "${@:2}"; do
+  local setting known
+  [[ -v defaults[$1] ]] || { echo "cases.txt: unknown model $1" >&2; return 1; }
+  read -r -a known <<<"${defaults[$1]}"
+  echo "#define EXPECT $2"
+  for setting in "${known[@]}" "${@:3}"; do
     [[ $setting == *=* ]] || setting+="=1"
-    [[ " ${defaults[*]}" == *" ${setting%=*}="* ]] || { echo "cases.txt: unknown parameter ${setting%=*}" >&2; return 1; }
+    [[ " ${known[*]}" == *" ${setting%=*}="* ]] || { echo "cases.txt: unknown parameter ${setting%=*}" >&2; return 1; }
     printf '#undef %s\n#define %s (%s)\n' "${setting%=*}" "${setting%=*}" "${setting#*=}"
   done
-  echo '#include "floor.pml"'
+  echo "#include \"$1.pml\""
 }
 
 # search EXPECTED: a search that stops at a finding is too short to repay the optimizer.
@@ -53,7 +61,7 @@ ran=0 failed=0
 while read -r -a fields; do
   name=${fields[0]:-#}
   [[ $name != \#* && $name =~ $pattern ]] || continue
-  expected=${fields[1]} began=$SECONDS verdict=ok
+  expected=${fields[2]} began=$SECONDS verdict=ok
   rm -f case.pml.trail
   write_case "${fields[@]:1}" >case.pml
   { search "$expected" >output 2>&1 </dev/null && as_expected "$expected"; } || verdict=FAILED
