@@ -126,7 +126,7 @@ inline takePlain(t, m) {
 
 inline send(itsKind, t, c) {
     counter = counter + (itsKind != Plain);
-    printf("> message %d: %e, term %d, number %d, call %d\n", sent, itsKind, t, counter, c);
+    printf("> message %d: term %d, number %d, call %d, plain: %d, fence: %d\n", sent, t, counter, c, itsKind == Plain, itsKind == Fence);
     message[sent].kind = itsKind; message[sent].term = t; message[sent].number = counter; message[sent].call = c;
     sent++
 }
