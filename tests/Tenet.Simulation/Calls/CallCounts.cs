@@ -32,6 +32,17 @@ internal enum CallEvent
 
     /// <summary>Calls that were ended to free memory.</summary>
     Shed,
+
+    /// <summary>Proposals that still waited when their member learned of the next leader.</summary>
+    AcrossLeaders,
+
+    /// <summary>Those of them whose member was then served for long enough before a client's deadline. If one got lost, the run would fail.</summary>
+    JudgedAcrossLeaders,
+
+    // Writes whose outcome a living member has left unknown, by cause. No range needs any.
+    UnknownWithoutService,
+    UnknownAfterSnapshot,
+    UnknownWithoutExcuse,
 }
 
 /// <summary>How often the calls of some runs have met each situation.</summary>
@@ -40,6 +51,8 @@ internal sealed class CallCounts
     /// <summary>Below this number, chance decides whether a rare situation occurs.</summary>
     private const int RunsMin = 70;
 
+    private const CallEvent FirstUnknown = CallEvent.UnknownWithoutService;
+
     private static readonly CallEvent[] Events = Enum.GetValues<CallEvent>();
 
     private readonly long[] _counts = new long[Events.Length];
@@ -47,7 +60,7 @@ internal sealed class CallCounts
     public int Runs { get; private set; }
 
     /// <summary>What has never happened, although there were enough runs. They prove nothing about it.</summary>
-    public IReadOnlyList<CallEvent> Missing => Runs < RunsMin ? [] : [.. Events.Where(what => this[what] == 0)];
+    public IReadOnlyList<CallEvent> Missing => Runs < RunsMin ? [] : [.. Events.Where(what => what < FirstUnknown && this[what] == 0)];
 
     public long this[CallEvent what] => _counts[(int)what];
 
@@ -64,5 +77,8 @@ internal sealed class CallCounts
     }
 
     public override string ToString() =>
-        $"calls: {string.Join(", ", Events.Select(what => $"{what} {this[what]}"))}{(Missing.Count > 0 ? $"; never happened: {string.Join(", ", Missing)}" : "")}";
+        $"calls: {List(static what => what < FirstUnknown)}{(Missing.Count > 0 ? $"; never happened: {string.Join(", ", Missing)}" : "")}\n"
+        + $"unknown outcomes: {List(static what => what >= FirstUnknown)}";
+
+    private string List(Func<CallEvent, bool> chosen) => string.Join(", ", Events.Where(chosen).Select(what => $"{what} {this[what]}"));
 }

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3lockpb;
@@ -20,6 +21,13 @@ internal sealed record CallHead(string Path, string? Token, Pace Pace)
         .Select(static method => (method.InputType.ClrType, Path: $"/{method.Service.FullName}/{method.Name}"))
         .Where(static method => method.Path != RangeStream)
         .ToDictionary();
+
+    /// <summary>The writes of keys and leases, each with the method that takes it with an ID.</summary>
+    private static readonly Dictionary<string, string> OncePaths =
+        new MethodRoute[] { Routes.PutOnce, Routes.DeleteRangeOnce, Routes.TxnOnce, Routes.CompactOnce, Routes.LeaseGrantOnce, Routes.LeaseRevokeOnce }
+            .ToDictionary(static once => once.StandsFor!.Path, static once => once.Path);
+
+    public bool IsWrite => OncePaths.ContainsKey(Path);
 
     /// <summary>The method that takes this request. For a range, the unary one.</summary>
     public static string PathOf(IMessage request) => Paths[request.GetType()];

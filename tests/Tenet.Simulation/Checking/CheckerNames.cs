@@ -12,6 +12,8 @@ internal static class CheckerNames
     public const string EqualState = "equal state";
     public const string Disk = "disk after crash";
     public const string Linearizability = "linearizability";
+    public const string AppliedOnce = "applied once";
+    public const string KnownOutcomes = "known outcomes";
     public const string Watch = "watch";
     public const string Leases = "leases";
     public const string Archive = "archive";

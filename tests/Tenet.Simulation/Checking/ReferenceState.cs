@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
 using Tenet.Raft;
+using Tenet.Raft.Wire;
 
 namespace Tenet.Simulation.Checking;
 
@@ -19,6 +20,8 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
 
     /// <summary>The key space.</summary>
     public KvModel Keys { get; } = new();
+
+    public AppliedOnce Once { get; } = new();
 
     /// <summary>Every lease that ever was, in the order of the grants.</summary>
     public List<LeaseLife> Leases { get; } = [];
@@ -50,12 +53,15 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
             return;
         if (entry.Type == EntryType.Normal && !entry.Data.IsEmpty)
             Apply(InternalRaftRequest.Parser.ParseFrom(entry.Data.Span), entry.Index);
+        else if (entry.Type == EntryType.ConfChange)
+            Once.AddRequest(RaftCodec.ReadConfChange(entry.Data).Id ?? 0, entry.Index);
         _revisions.Add(Keys.Revision);
         _logBytes.Add(_logBytes[^1] + entry.Data.Length);
     }
 
     private void Apply(InternalRaftRequest request, ulong index)
     {
+        Once.AddRequest(IdOf(request), index);
         if (IsRefusedByAlarm(request))
             return;
         request.Put?.Value = Keys.Intern(request.Put.Value);
@@ -126,6 +132,8 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
 
         return request.Put is not null || request.LeaseGrant is not null || (request.Txn is { } txn && Puts(txn));
     }
+
+    private static ulong IdOf(InternalRaftRequest request) => request.Header?.ID ?? request.ID;
 
     private static bool Puts(TxnRequest request) =>
         request.Success.Concat(request.Failure).Any(static operation =>

@@ -34,7 +34,7 @@ internal static class PlantedBugs
             [nameof(DamagedMemberStops)] = (static () => new DamagedMemberStops(), CheckerNames.Running),
             [nameof(RemovedMemberReturns)] = (static () => new RemovedMemberReturns(), CheckerNames.Healing),
             [nameof(AccusedCannotCompare)] = (static () => new AccusedCannotCompare(), CheckerNames.Healing),
-            [nameof(DoubledProposal)] = (static () => new DoubledProposal(), CheckerNames.Linearizability),
+            [nameof(DoubledProposal)] = (static () => new DoubledProposal(), CheckerNames.AppliedOnce),
             [nameof(LayoutSwapsRanges)] = (static () => new LayoutSwapsRanges(), CheckerNames.Linearizability),
             [nameof(ReadSurvivesRevocation)] = (static () => new ReadSurvivesRevocation(), CheckerNames.Permissions),
             [nameof(ChargeNotReleased)] = (static () => new ChargeNotReleased(), CheckerNames.Accounts),

@@ -28,6 +28,7 @@ internal sealed class LateObserver(ClusterChecker? checker, SimProcess process) 
     public void Installing(Snapshot snapshot)
     {
         process.Snapshots++;
+        process.Outcomes?.InstallsSnapshot();
         if (checker is not null)
             Observer.Installing(snapshot);
     }

@@ -64,6 +64,9 @@ internal sealed class SimMember
     /// <summary>Stopped by SIGSTOP: nothing of it runs, its connections stay.</summary>
     public bool IsPaused { get; private set; }
 
+    /// <summary>When its last pause ended.</summary>
+    public long ResumedAt { get; private set; }
+
     public bool IsRunning => Process is { IsOver: false, Member: not null } && !IsPaused;
 
     /// <summary>True if its member takes clients.</summary>
@@ -178,6 +181,7 @@ internal sealed class SimMember
             return;
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, _held.Count, 0, "goes on");
         IsPaused = false;
+        ResumedAt = _world.Now;
         (SimProcess Process, Action Action)[] held = [.. _held];
         _held.Clear();
         foreach ((SimProcess process, Action action) in held)

@@ -152,6 +152,10 @@ internal sealed class SimNetwork
         return Math.Max(Math.Max(_links[from.Index, to.Index].UpSince, _links[to.Index, from.Index].UpSince), Math.Max(dialledAt, process.StartedAt));
     }
 
+    /// <summary>Since when two members have been connected, and no message between them was lost, overtaken or late; null if they are not.</summary>
+    public long? SoundSince(SimMember one, SimMember other) =>
+        UpSince(one, other) is { } since ? Math.Max(since, Math.Max(_links[one.Index, other.Index].TroubledUntil, _links[other.Index, one.Index].TroubledUntil)) : null;
+
     /// <summary>True if two running members are connected, and only one of them has dialled the other.</summary>
     public bool IsOneWay(SimMember one, SimMember other) => HasDialled(one, other) != HasDialled(other, one) && !IsCut(one, other) && !IsCut(other, one) && other.Member is not null;
 
@@ -186,6 +190,8 @@ internal sealed class SimNetwork
 
         if (Chance(Quality.Drop))
         {
+            link.Trouble(_world.Now);
+
             // A broken connection loses its messages. The sender may notice, may not notice, or may wrongly conclude that the peer has exited.
             if (_random.Chance(0.5))
                 ReportUnreachable(from, message.To);
@@ -244,10 +250,13 @@ internal sealed class SimNetwork
     private void Deliver(SimProcess from, SimMember to, Link link, byte[] bytes)
     {
         long arrival = _world.Now + Delay();
-        if (Chance(Quality.Reorder))
+        bool isOvertaken = Chance(Quality.Reorder);
+        if (isOvertaken)
             arrival += (long)(_random.NextDouble() * 20 * (Quality.DelayMax - Quality.DelayMin));
         else
             link.LastArrival = arrival = Math.Max(arrival, link.LastArrival);
+        if (isOvertaken || arrival > _world.Now + _world.Plan.Network.DelayMax)
+            link.Trouble(arrival);
         ulong cluster = from.Transport.Local!.ClusterId;
         _world.At(arrival, () => Arrive(from, to, cluster, bytes));
     }
@@ -306,5 +315,10 @@ internal sealed class SimNetwork
         public long UpSince { get; set; }
 
         public long LastArrival { get; set; }
+
+        /// <summary>When it last lost a message, or when its last late one arrives.</summary>
+        public long TroubledUntil { get; private set; }
+
+        public void Trouble(long until) => TroubledUntil = Math.Max(TroubledUntil, until);
     }
 }

@@ -69,6 +69,9 @@ internal sealed class SimProcess
     /// <summary>How checkers look into it.</summary>
     public Checking.IMemberProbe? Probe { get; set; }
 
+    /// <summary>Null in a world without checks.</summary>
+    public Checking.OutcomeChecker? Outcomes => World.Checker is null ? null : field ??= new(this);
+
     public LimitChecker Limits => field ??= new(this);
 
     /// <summary>A fault put in on purpose.</summary>

@@ -401,6 +401,8 @@ internal sealed partial class World
         Trace.Add(Now, TraceKind.Turn, member.Name, slot.Number, slot.Process.Disk.Digest, slot.Turn.Name);
         if (slot.Process is { IsOver: false, Probe: { } probe })
             Checker?.AfterTurn(probe);
+        if (slot.Turn.Name == "consensus" && !slot.Process.IsOver)
+            slot.Process.Outcomes?.AfterConsensusTurn();
         if (Plan.Features is not null && !slot.Process.IsOver)
             slot.Process.Limits.AfterTurn(slot.Turn.Name);
         return true;
