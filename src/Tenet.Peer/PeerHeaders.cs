@@ -12,6 +12,7 @@ internal static class PeerHeaders
     public const string From = "X-Server-From";
     public const string ServerVersion = "X-Server-Version";
     public const string ConfirmsRenewals = "X-Tenet-Confirms-Renewals";
+    public const string TakesBoundProposals = "X-Tenet-Bound-Proposals";
     public const string MinClusterVersion = "X-Min-Cluster-Version";
     public const string To = "X-Raft-To";
     public const string PeerUrls = "X-Peerurls";

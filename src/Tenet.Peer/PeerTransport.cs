@@ -192,6 +192,8 @@ public sealed class PeerTransport : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };
 
+    bool IPeerTransport.TakesBoundProposals(ulong memberId) => Find(memberId) is { TakesBoundProposals: true };
+
     ClockOffset? IPeerTransport.ClockOf(ulong memberId) => Find(memberId)?.Clock;
 
     void IPeerTransport.Redirect(ulong memberId, string url)

@@ -23,8 +23,25 @@ public abstract record Message(ulong To, ulong From, ulong Term)
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Proposal(ulong To, ulong From, IReadOnlyList<Entry> Entries) : Message(To, From, 0)
 {
+    /// <summary>etcd and earlier releases ignore a message of this type. So whoever handles one also keeps its rules.</summary>
+    internal const MessageType BoundType = (MessageType)96;
+
     /// <inheritdoc/>
-    public override MessageType Type => MessageType.MsgProp;
+    public override MessageType Type => Number == 0 ? MessageType.MsgProp : BoundType;
+
+    /// <summary>0 for a plain proposal. A bound one has a term, and a higher number than its sender's earlier ones (docs/spec/writes.md).</summary>
+    internal ulong Number { get; init; }
+
+    /// <summary>The index up to which the sender has looked for the write IDs of the entries; 0 if they have none.</summary>
+    internal ulong CheckedIndex { get; init; }
+}
+
+/// <summary>A leader's promise: no bound proposal of the receiver, of this term and up to this number, gets into the log after this index.</summary>
+internal sealed record ProposalReceipt(ulong To, ulong From, ulong Term, ulong Number, ulong Index) : Message(To, From, Term)
+{
+    public const MessageType WireType = (MessageType)97;
+
+    public override MessageType Type => WireType;
 }
 
 /// <summary>The leader's log after one index, as much of it as fits, and its commit index.</summary>
@@ -206,6 +223,9 @@ public sealed record ReadIndexRequest(ulong To, ulong From, IReadOnlyList<Entry>
 {
     /// <inheritdoc/>
     public override MessageType Type => MessageType.MsgReadIndex;
+
+    /// <summary>The term in which the asking voter was when it asked; 0 if it does not vouch for one. etcd ignores it.</summary>
+    internal ulong AskedInTerm { get; init; }
 }
 
 /// <summary>The answer to a <see cref="ReadIndexRequest"/>.</summary>

@@ -181,6 +181,20 @@ public sealed class RaftNode
     /// <summary>The entry at an index up to the last one; null if it was compacted.</summary>
     internal Entry? EntryAt(ulong index) => _core.Log.Entries(index, 0, out Entry[] entries) == LogRead.Found && entries is [var first, ..] ? first : null;
 
+    /// <summary>The entries after an index that is applied, or a later one.</summary>
+    internal Entry[] EntriesAfter(ulong index)
+    {
+        LogRead read = _core.Log.Entries(index + 1, ulong.MaxValue, out Entry[] entries);
+        Invariant.That(read == LogRead.Found, $"the entries after {index} are not in memory");
+        return entries;
+    }
+
+    /// <summary>True for voters and learners.</summary>
+    internal bool HasMember(ulong id) => _core.Members.TryGet(id, out _);
+
+    /// <summary>Has a message of the driver go out with the next <see cref="Ready"/>.</summary>
+    internal void Send(Message message) => _core.Send(message);
+
     internal EntryId IdOf(ulong index) => new(_core.Log.TermOrZero(index), index);
 
     private static RaftStatus StatusOf(RaftCore core)

@@ -51,6 +51,9 @@ public sealed record RaftOptions
     /// <summary>Whether a leader that was removed or demoted steps down at once.</summary>
     public bool StepDownOnRemoval { get; init; }
 
+    /// <summary>True if a follower's request for a read index also confirms its leader. etcd's library has no such rule.</summary>
+    internal bool ConfirmsByAsking { get; init; }
+
     internal void Validate()
     {
         Require(Id != 0, "cannot use none as id");

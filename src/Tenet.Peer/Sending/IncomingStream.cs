@@ -213,6 +213,7 @@ internal sealed class IncomingStream : IAsyncDisposable
             case HttpStatusCode.OK:
                 _link.OnVersion(version);
                 _link.ConfirmsRenewals = PeerHeaders.Find(response, PeerHeaders.ConfirmsRenewals) == "true";
+                _link.TakesBoundProposals = PeerHeaders.Find(response, PeerHeaders.TakesBoundProposals) == "true";
                 return null;
             case HttpStatusCode.Gone:
                 _context.Local.ReportRemoved();

@@ -29,6 +29,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private int _openIncoming;
     private Version? _version;
     private volatile bool _confirmsRenewals;
+    private volatile bool _takesBoundProposals;
     private volatile bool _isTooOld;
 
     public PeerLink(PeerContext context, ulong memberId, IReadOnlyList<string> urls)
@@ -81,6 +82,13 @@ internal sealed class PeerLink : IAsyncDisposable
     {
         get => _confirmsRenewals;
         set => _confirmsRenewals = value;
+    }
+
+    /// <summary>True if the peer said on its last stream that it knows bound proposals.</summary>
+    public bool TakesBoundProposals
+    {
+        get => _takesBoundProposals;
+        set => _takesBoundProposals = value;
     }
 
     /// <summary>Records the peer's version, which it sends on each stream.</summary>

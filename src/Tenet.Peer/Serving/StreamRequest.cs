@@ -69,6 +69,7 @@ internal sealed class StreamRequest(PeerTransport transport, PeerContext peers)
     {
         using OutgoingStream stream = new(peers, link, kind);
         http.Response.Headers[PeerHeaders.ConfirmsRenewals] = "true";
+        http.Response.Headers[PeerHeaders.TakesBoundProposals] = "true";
         await http.Response.StartAsync();
         await http.Response.BodyWriter.FlushAsync();
         if (!link.Attach(stream))

@@ -51,7 +51,11 @@ internal sealed class Follower(RaftCore core) : Role(core)
             return;
         }
 
-        Core.Send(request with { To = Core.Lead, From = request.From == 0 ? Core.Id : request.From });
+        // A member with a floor may have forgotten a vote in a later term.
+        bool vouches = Core.Options.ConfirmsByAsking && Core.Floor is null && Core.Config.Voters.Contains(Core.Id);
+        if (request.From == 0)
+            request = request with { From = Core.Id, AskedInTerm = vouches ? Core.Term : 0 };
+        Core.Send(request with { To = Core.Lead });
     }
 
     /// <inheritdoc/>

@@ -392,7 +392,7 @@ internal sealed class Leader : Role
 
     private void StartRead(ReadIndexRequest request)
     {
-        if (NeedsOnlyItself || Core.Options.ReadOnlyOption == ReadOnlyOption.LeaseBased)
+        if (NeedsOnlyItself || IsConfirmedBy(request) || Core.Options.ReadOnlyOption == ReadOnlyOption.LeaseBased)
         {
             Answer(request, Log.Committed);
             return;
@@ -406,6 +406,17 @@ internal sealed class Leader : Role
 
     // The only voter may be another member: the successor of a removed leader, which can elect itself.
     private bool NeedsOnlyItself => Core.Config.Voters is { IsJoint: false, Incoming.Count: 1 } voters && voters.Contains(Core.Id);
+
+    /// <summary>
+    /// A voter that asks in this term had voted in no later one when its read began, and neither had this leader. If the two are a majority, no later
+    /// leader had been elected by then. That is all that a round of heartbeats would show, and no clock has a part in it.
+    /// </summary>
+    private bool IsConfirmedBy(ReadIndexRequest request)
+    {
+        if (request.AskedInTerm != Core.Term || request.From == Core.Id || Core.Floor is not null || _confChanges.PendingIndex > Log.Applied)
+            return false;
+        return Core.Config.Voters is { IsJoint: false, Incoming.Count: <= 3 } voters && voters.Contains(Core.Id) && voters.Contains(request.From);
+    }
 
     private void Answer(ReadIndexRequest request, ulong index)
     {

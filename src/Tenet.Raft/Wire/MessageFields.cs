@@ -36,9 +36,17 @@ internal ref struct MessageFields
         };
         switch (message)
         {
-            case Proposal proposal:
+            case Proposal { Number: 0 } plain:
                 fields.Term = null;
-                fields.Entries = proposal.Entries;
+                fields.Entries = plain.Entries;
+                break;
+            case Proposal bound:
+                fields.Commit = bound.Number;
+                fields.Index = bound.CheckedIndex > 0 ? bound.CheckedIndex : null;
+                fields.Entries = bound.Entries;
+                break;
+            case ProposalReceipt receipt:
+                (fields.Commit, fields.Index) = (receipt.Number, receipt.Index);
                 break;
             case AppendEntries append:
                 (fields.LogTerm, fields.Index, fields.Commit) = (append.LogTerm, append.Index, append.Commit);
@@ -83,6 +91,7 @@ internal ref struct MessageFields
                 break;
             case ReadIndexRequest request:
                 fields.Term = null;
+                fields.LogTerm = request.AskedInTerm > 0 ? request.AskedInTerm : null;
                 fields.Entries = request.Entries;
                 break;
             case ReadIndexResponse response:
@@ -103,6 +112,8 @@ internal ref struct MessageFields
         return (MessageType)Type switch
         {
             MessageType.MsgProp => new Proposal(To, From, Entries),
+            Proposal.BoundType when Commit > 0 => new Proposal(To, From, Entries) { Term = term, Number = Commit.Value, CheckedIndex = index },
+            ProposalReceipt.WireType => new ProposalReceipt(To, From, term, Commit ?? 0, index),
             MessageType.MsgApp => new AppendEntries(To, From, term, logTerm, index, Contiguous(index, Entries), Commit ?? 0),
             MessageType.MsgAppResp => new AppendResponse(To, From, term, index)
             {
@@ -133,7 +144,7 @@ internal ref struct MessageFields
             },
             MessageType.MsgTransferLeader => new TransferLeader(To, From, term),
             MessageType.MsgTimeoutNow => new TimeoutNow(To, From, term) { IsChoice = Reject ?? false, LostLeaders = LostLeadersIn(Entries) },
-            MessageType.MsgReadIndex => new ReadIndexRequest(To, From, Entries),
+            MessageType.MsgReadIndex => new ReadIndexRequest(To, From, Entries) { AskedInTerm = logTerm },
             MessageType.MsgReadIndexResp => new ReadIndexResponse(To, From, term, index, Entries),
             _ => new ForeignMessage(To, From, term, Type),
         };

@@ -26,6 +26,8 @@ internal abstract class CallHandler(MethodMetrics metrics)
     /// <summary>Creates the handler for a row of the method table.</summary>
     public static CallHandler Of(Method method, RpcMetrics metrics)
     {
+        if (method.CountedAs is { } path)
+            method = method with { Path = path };
         CallHandler handler = method.Accept(new Maker(metrics));
         handler.Path = method.Path;
         handler.Route = method.Route;

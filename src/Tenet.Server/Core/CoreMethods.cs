@@ -6,7 +6,7 @@ using Tenet.State.Watch;
 
 namespace Tenet.Server;
 
-/// <summary>The handlers of etcd's API, and of the two calls with which any member says how it is.</summary>
+/// <summary>The handlers of etcd's API, of its writes with an ID, and of the two calls with which any member says how it is.</summary>
 internal static class CoreMethods
 {
     public static void AddTo(MethodTable methods, MemberCore core)
@@ -67,6 +67,14 @@ internal static class CoreMethods
         methods.Unary(Routes.Leader, core.Election.Leader);
         methods.Unary(Routes.Resign, core.Election.Resign);
         methods.Stream(Routes.Observe, core.Election.Observe);
+
+        methods.Unary(Routes.Ticket, core.Once.Ticket);
+        methods.Once(Routes.PutOnce, core.Once.Put, ReceivedWrites.Puts);
+        methods.Once(Routes.DeleteRangeOnce, core.Once.DeleteRange);
+        methods.Once(Routes.TxnOnce, core.Once.Txn, ReceivedWrites.Transactions);
+        methods.Once(Routes.CompactOnce, core.Once.Compact);
+        methods.Once(Routes.LeaseGrantOnce, core.Once.LeaseGrant);
+        methods.Once(Routes.LeaseRevokeOnce, core.Once.LeaseRevoke);
 
         methods.Unary(Routes.Report, core.Reports.Report);
         methods.Unary(Routes.Events, core.Events.Events);

@@ -34,6 +34,7 @@ internal sealed class MemberCore
         Kv = new KvService(Local, Data, Requests, Tasks.Compaction);
         Watch = new WatchService(Local, state, Environment.Completions, Data.Watches, Requests, Hooks);
         Lease = new LeaseService(Local, state, engine.LeaderChanges, Environment.Peers, Data.Lessor, Requests);
+        Once = new OnceService(state, Environment.Peers, Data.Outcomes, Requests, Kv, Lease);
         Cluster = new ClusterService(Local, state, engine.LeaderChanges, Environment.Peers, Environment.Questions, Data, Requests, Hooks);
         Maintenance = new MaintenanceService(Local, state, engine.Healing, Data, Requests, Tasks.Defragmentation, Hooks);
         Auth = new AuthService(Local, Environment.Completions, Environment.Scheduler, Environment.Secrets, Requests, Hooks);
@@ -94,6 +95,8 @@ internal sealed class MemberCore
     public WatchService Watch { get; }
 
     public LeaseService Lease { get; }
+
+    public OnceService Once { get; }
 
     public ClusterService Cluster { get; }
 

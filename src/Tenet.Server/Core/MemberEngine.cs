@@ -361,6 +361,7 @@ internal sealed class MemberEngine
             ElectionTicks = Local.Options.ElectionTicks,
             PreVote = Local.Options.PreVote,
             InflightBytesMax = (ulong)Memory.InflightBytes,
+            ConfirmsByAsking = true,
         };
         RaftNode node = new(options, storage, Environment.Random.Fork(), new RaftLines(Local.Log));
         if (founders.Count > 0)
@@ -370,7 +371,7 @@ internal sealed class MemberEngine
 
     private ConsensusLoop NewConsensusLoop(MemoryStorage storage) =>
         new(Local, State, Healing, Usage.Budget, Data.Memory.Plan, Events, LeaderChanges, LostLeaders,
-            Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members, Environment.Pool)
+            Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Outcomes, Data.Members, Environment.Pool)
         {
             LeadershipLost = Tasks.Leases.OnLeadershipLost,
             LeaderKnown = Tasks.Versions.Wake,

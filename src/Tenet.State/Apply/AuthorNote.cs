@@ -10,7 +10,7 @@ namespace Tenet.State.Apply;
 /// </summary>
 internal static class AuthorNote
 {
-    public const ulong Tag = (29_806 << 3) | LengthDelimited;
+    public const uint Tag = (29_806 << 3) | LengthDelimited;
 
     /// <summary>A longer name is recorded as unknown.</summary>
     public const int NameLengthMax = 1_024;

@@ -53,7 +53,7 @@ public static class PutEntry
                 put = ReadPut(data[fields.Range]);
             else if (fields.Tag == HeaderTag && header is null)
                 header = ReadHeader(fields.Bytes);
-            else if (fields.Tag != AuthorNote.Tag)
+            else if (fields.Tag is not (AuthorNote.Tag or WriteNote.Tag))
                 return null;
             if (put is null)
                 return null;

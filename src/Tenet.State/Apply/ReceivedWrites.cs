@@ -13,8 +13,8 @@ namespace Tenet.State.Apply;
 /// </summary>
 internal static class ReceivedWrites
 {
-    /// <summary>Holds a header and an author's note with names of usual length.</summary>
-    private const int SpareBytes = 128;
+    /// <summary>Holds a header and the notes, with names of usual length.</summary>
+    private const int SpareBytes = 160;
 
     /// <summary>The runtime does not move the arrays of much larger writes, and to compare them would take large buffers.</summary>
     private const int BytesMax = 60 * 1024;

@@ -82,16 +82,21 @@ internal static class WriteEntry
             return null;
         bool isPut = fields.Tag == PutTag;
         ReadOnlyMemory<byte> write = data[fields.Range];
-        if (!fields.Next() || fields.Tag != HeaderTag || !IsOnlyNote(data.Span[fields.End..]))
+        if (!fields.Next() || fields.Tag != HeaderTag || !AreNotes(data.Span[fields.End..]))
             return null;
         RequestHeader header = RequestHeader.Parser.ParseFrom(fields.Bytes);
         return isPut ? new() { Header = header, Put = ReadPut(write) } : new() { Header = header, Txn = ReadTxn(write) };
     }
 
-    private static bool IsOnlyNote(ReadOnlySpan<byte> rest)
+    private static bool AreNotes(ReadOnlySpan<byte> rest)
     {
-        ProtobufReader fields = new(rest);
-        return rest.IsEmpty || (fields.Next() && fields.Tag == AuthorNote.Tag && fields.IsAtEnd);
+        for (ProtobufReader fields = new(rest); !fields.IsAtEnd;)
+        {
+            if (!fields.Next() || fields.Tag is not (AuthorNote.Tag or WriteNote.Tag))
+                return false;
+        }
+
+        return true;
     }
 
     private static void Merge(IMessage message, ReadOnlySpan<byte> fields)

@@ -254,6 +254,8 @@ internal sealed class TestNetwork(TimeProvider clock)
 
         bool IPeerTransport.ConfirmsRenewals(ulong memberId) => network.Kind == PeerKind.Tenet;
 
+        bool IPeerTransport.TakesBoundProposals(ulong memberId) => network.Kind == PeerKind.Tenet;
+
         public void Stop() => network._ports.Remove(Local.MemberId);
     }
 

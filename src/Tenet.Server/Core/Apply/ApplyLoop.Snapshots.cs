@@ -40,7 +40,7 @@ internal sealed partial class ApplyLoop
         _environment.Peers.Update(_members.Current);
         _waits.Reached(snapshot.Index);
         _events.OnEffects(effects ?? ApplyEffects.None);
-        _consensus.Applied.TryPost(new ApplyReport.Installed());
+        _consensus.Applied.TryPost(new ApplyReport.Installed(snapshot.Term));
         _notes.AfterInstall();
         _environment.Log.Info("applied snapshot", new LogField("incoming-leader-snapshot-index", snapshot.Index));
         return true;

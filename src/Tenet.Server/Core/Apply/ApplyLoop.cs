@@ -36,6 +36,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly PendingRequests _pending;
     private readonly AppliedIndexWaits _waits;
     private readonly MvccStore _store;
+    private readonly WriteOutcomes _outcomes;
     private readonly HeldEvents _heldEvents;
     private readonly StateMemory _memory;
     private readonly ApplyInbox _inbox;
@@ -79,6 +80,8 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _backend = data.Backend;
         _applier = data.Applier;
         _store = data.Store;
+        _outcomes = data.Outcomes;
+        _outcomes.StartAfter(snapshot.Index);
         _heldEvents = new HeldEvents(data.Watches, member.Clock);
         _memory = data.Memory;
         _members = data.Members;
@@ -295,11 +298,18 @@ internal sealed partial class ApplyLoop : ISharedTurn
         // etcd 3.7 panics at an entry of API version 2.
         if (!isLocal && EntryDecoder.IsVersion2(entry.Data.Span))
             MarkUnreadable(entry.Index);
+
+        // An ID belongs to its user, and the attempts of one write have different users on the two sides of this entry.
+        if (request is { AuthEnable: not null } or { AuthDisable: not null })
+            _outcomes.StartAfter(entry.Index);
         if (!_health.IsOpen && !ConcernsMembers(request))
             request = null;
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
+        long revisionBefore = _store.CurrentRevision;
         ApplyOutcome outcome = _applier.ApplyWithoutReading(IdOf(entry), request, waiter is not null, LeaseNow);
+        if (WriteNote.Read(entry.Data.Span) is { } write)
+            _outcomes.Add(write.Key, entry.Index, WriteOutcome.Of(write, outcome, revisionBefore, _store.CurrentRevision));
         long endedAt = _environment.Clock.GetTimestamp();
         Publish(entry, request, requestId, endedAt);
         if (request is not null && isNew)

@@ -83,7 +83,9 @@ internal sealed class MemberData
         if (stateBytes > MemoryPlan.StartBytesMax)
             throw new InsufficientMemoryException("keys, leases and users do not fit into the heap");
         DefaultShare share = new(member, environment.Files, environment.OptionalFiles);
-        Memory = new StateMemory(member.Log, budget, share.Fit(plan, stateBytes), share, Store, Lessor, Auth, Alarms);
+        MemoryPlan fitted = share.Fit(plan, stateBytes);
+        Outcomes = new WriteOutcomes(member.Clock, () => environment.OutcomesMax ?? (int)(fitted.OutcomeBytes / WriteOutcomes.EntryBytes));
+        Memory = new StateMemory(member.Log, budget, fitted, share, Store, Lessor, Auth, Alarms, Outcomes);
         Memory.Update();
         Compactions = new CompactionAuthors(member.Clock);
         IndexSpiller = new IndexSpiller(member, environment, backend, Store);
@@ -111,6 +113,8 @@ internal sealed class MemberData
     public (long Size, long InUse) Sizes => Quota.IgnoresHeldPages ? (Backend.Expected.Size, Quota.UsedBytes) : Backend.Expected;
 
     public StateMemory Memory { get; }
+
+    public WriteOutcomes Outcomes { get; }
 
     public CompactionAuthors Compactions { get; }
 

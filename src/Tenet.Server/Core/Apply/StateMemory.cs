@@ -1,5 +1,6 @@
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
+using Tenet.Server.Messages;
 using Tenet.State.Alarms;
 using Tenet.State.Auth;
 using Tenet.State.Leases;
@@ -8,7 +9,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Apply;
 
 /// <summary>The memory that grows with what clients store: key index, leases, users and alarms. What they leave is the budget of the clients.</summary>
-internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan, DefaultShare share, MvccStore store, Lessor lessor, AuthStore auth, AlarmStore alarms)
+internal sealed class StateMemory(
+    ILog log, MemoryBudget budget, MemoryPlan plan, DefaultShare share, MvccStore store, Lessor lessor, AuthStore auth, AlarmStore alarms, WriteOutcomes outcomes)
 {
     private const int AlarmBytes = 128;
     private const long StepBytes = 256 * 1024;
@@ -16,6 +18,7 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     private long _revocationBytes;
     private long _fullLease;
     private long _budgetedBytes;
+    private long _budgetedOutcomes;
     private long _budgetedHeap = plan.FirstHeapBytes;
     private long _ceiling = plan.StateBytesCeiling;
     private bool _hasWarned;
@@ -55,14 +58,17 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     public void Update()
     {
         long bytes = Bytes;
-        bool hasChanged = Math.Abs(bytes - _budgetedBytes) >= StepBytes || plan.HeapBytes != _budgetedHeap;
+        bool hasChanged = Math.Abs(bytes - _budgetedBytes) >= StepBytes || plan.HeapBytes != _budgetedHeap || outcomes.Bytes != _budgetedOutcomes;
         if (hasChanged || _fullLease != 0)
             UpdateLargestLease();
         if (!hasChanged)
             return;
         (_budgetedBytes, _budgetedHeap, _ceiling) = (bytes, plan.HeapBytes, plan.StateBytesCeiling);
         share.OnGrown(plan, bytes);
-        budget.Share = plan.BudgetBeside(bytes);
+
+        // The outcomes of writes shrink the clients' budget. They are no state, so that no write is refused because of them.
+        _budgetedOutcomes = outcomes.Bytes;
+        budget.Share = plan.BudgetBeside(bytes + _budgetedOutcomes);
         long most = plan.StateBytesMax;
         if (!_hasWarned && bytes > most / 4 * 3)
         {

@@ -37,6 +37,8 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly Action<ReadOnlyMemory<byte>> _askReadIndex;
     private readonly long _tickInterval;
     private readonly ProposalQueue _proposals;
+    private readonly BoundProposals _bound;
+    private readonly WriteOutcomes _outcomes;
     private readonly RequestDeadlines _deadlines;
     private readonly OrphanedProposals _orphans;
     private readonly LeaderChanges _leaderChanges;
@@ -87,6 +89,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         Inboxes inboxes,
         LinearizableReads reads,
         PendingRequests pending,
+        WriteOutcomes outcomes,
         MemberStore members,
         Action<IThreadPoolWorkItem>? pool)
     {
@@ -102,7 +105,9 @@ internal sealed class ConsensusLoop : ISharedTurn
         _reads = reads;
         _metrics = member.Metrics;
         _askReadIndex = node.ReadIndex;
-        _proposals = new ProposalQueue(member, state, node, _inbox, pending);
+        _outcomes = outcomes;
+        _bound = new BoundProposals(member, state, node, pending, new ProposalIntake(node, outcomes));
+        _proposals = new ProposalQueue(member, state, peers, node, _inbox, pending, outcomes, _bound);
         _deadlines = new RequestDeadlines(member, state, peers, pending);
         _orphans = new OrphanedProposals(member, state, node, pending);
         _leaderChanges = leaderChanges;
@@ -234,6 +239,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _state.LastTickAt = now;
         _deadlines.RefuseOverdue(now, _node, _confState);
         _orphans.OnTick(now);
+        _bound.OnTick(now);
         _proposals.Release();
         _transfers.Check(now);
         return true;
@@ -302,6 +308,10 @@ internal sealed class ConsensusLoop : ISharedTurn
         _confState = snapshot.ConfState;
         UpdateLeadsAlone();
         TellOthersJoined();
+
+        // Both come before the applied index can reach the snapshot, and before this member can lead.
+        _bound.OnSnapshot(snapshot.Term);
+        _outcomes.StartAfter(snapshot.Index);
         _apply.Work.TryPost(new ApplyWork.Install(snapshot));
     }
 
@@ -322,14 +332,15 @@ internal sealed class ConsensusLoop : ISharedTurn
                     break;
                 case ApplyReport.FirstOfTerm first:
                     _committedTerm = first.Term;
+                    _bound.OnTermApplied(first.Term);
                     _orphans.OnTermOpened(first.Term, now);
                     _reads.OnFirstCommitInTerm(now, _askReadIndex);
                     break;
                 case ApplyReport.Snapshot snapshot:
                     Compact(snapshot, now);
                     break;
-                case ApplyReport.Installed:
-                    // The applied index has moved, which is dealt with below.
+                case ApplyReport.Installed installed:
+                    _bound.OnTermApplied(installed.Term);
                     break;
             }
         }
@@ -493,12 +504,15 @@ internal sealed class ConsensusLoop : ISharedTurn
                     // Only while there is something to apply, which makes space. Entries that are not committed may need further ones.
                     break;
                 case Proposal proposal when _state.IsLogCrowded:
-                    // The callers of large entries get a timeout, as for any lost message.
+                    // To their senders, large entries are lost messages.
                     if (Admission.SmallEntriesOf(proposal) is { } small)
                         _proposals.Step(small, now);
                     break;
                 case Proposal proposal:
                     _proposals.Step(proposal, now);
+                    break;
+                case ProposalReceipt receipt:
+                    _bound.OnReceipt(receipt);
                     break;
                 case VoteResponse vote:
                     _formerLeaders.OnVote(vote, _confState);

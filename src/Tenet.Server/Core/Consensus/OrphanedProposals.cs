@@ -6,7 +6,8 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// Answers the proposals that went to a leader which has been replaced, so that their callers do not wait for the request timeout.
+/// Answers the plain proposals that went to a leader which has been replaced, so that their callers do not wait for the request timeout. Only a leader
+/// that is etcd or an earlier release gets plain ones.
 /// </summary>
 /// <remarks>
 /// Such a proposal is never proposed again, and its refusal is a timeout, which leaves the outcome open: a former leader that wakes up passes
@@ -38,7 +39,7 @@ internal sealed class OrphanedProposals(LocalMember member, EngineState state, R
         if (state.AppliedIndex < _lastChance)
             return;
         _graceEndsAt = long.MaxValue;
-        foreach (PendingRequest request in pending.ProposedBefore(_term))
+        foreach (PendingRequest request in pending.Proposed(request => request.ProposalNumber == 0 && request.ProposedInTerm < _term))
         {
             if (pending.Refuse(request.Id, EtcdErrors.TimeoutDueToLeaderFail))
                 member.Metrics.ProposalsFailed.Increment();

@@ -1,17 +1,19 @@
 using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
-using Tenet.Server.Errors;
+using Tenet.Raft.Wire;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 
 namespace Tenet.Server.Consensus;
 
 /// <summary>
 /// Proposes requests in their order. They wait here while there is no leader, or while the leader transfers leadership; each has its own
-/// timeout. Proposals that other members have forwarded wait too, and go to the next leader.
+/// timeout. Proposals that other members have sent wait too. The plain ones among them go to the next leader.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class ProposalQueue(LocalMember member, EngineState state, RaftNode node, ConsensusInbox inbox, PendingRequests pending)
+internal sealed class ProposalQueue(
+    LocalMember member, EngineState state, IPeerTransport peers, RaftNode node, ConsensusInbox inbox, PendingRequests pending, WriteOutcomes outcomes, BoundProposals bound)
 {
     /// <summary>Forwarded proposals that may wait; more are dropped, as Raft would drop them all.</summary>
     private const int ForwardedMax = 4_096;
@@ -24,10 +26,10 @@ internal sealed class ProposalQueue(LocalMember member, EngineState state, RaftN
     /// <summary>The bytes that are forwarded to the leader in one message. While a stream is down, etcd accepts at most twice as many.</summary>
     private const int ForwardedBytesMax = 32 * 1024;
 
-    private readonly Queue<PendingRequest> _waiting = new();
+    private readonly List<PendingRequest> _waiting = [];
+    private readonly List<PendingRequest> _together = [];
     private readonly Queue<(Proposal Proposal, long Deadline)> _forwarded = new();
     private readonly long _forwardedTimeout = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
-    private readonly ReadOnlyMemory<byte>[] _together = new ReadOnlyMemory<byte>[TogetherMax];
     private readonly GroupCommit _group = new(node, member.Clock);
     private bool _held;
 
@@ -38,19 +40,34 @@ internal sealed class ProposalQueue(LocalMember member, EngineState state, RaftN
     public long WakeAt => _group.WakeAt;
 
     /// <summary>Tries again to propose: a tick has passed, or the leader has changed.</summary>
-    public void Release() => _held = false;
+    public void Release()
+    {
+        _held = false;
+
+        // So the queue is no longer than the number of waiting callers.
+        _waiting.RemoveAll(static request => request.Task.IsCompleted);
+    }
 
     /// <summary>Passes a proposal that another member has forwarded to Raft, or queues it.</summary>
     public void Step(Proposal proposal, long now)
     {
         if (JoinsGroup(proposal, now))
+        {
             _forwarded.Enqueue((proposal, now + _forwardedTimeout));
-        else if (_held || node.Step(proposal) == StepResult.Dropped)
+            return;
+        }
+
+        // A bound proposal that is overtaken would have to be sent again.
+        if (CanPropose)
+            ProposeForwarded(now);
+        if (_held || StepForwarded(proposal) == StepResult.Dropped)
             Keep(proposal, now);
     }
 
     public bool Run(long now)
     {
+        if (bound.TakeDead() is { } dead)
+            _waiting.InsertRange(0, dead);
         if (GroupHolds(WaitingCount, now))
             return false;
         bool worked = Propose(now);
@@ -69,36 +86,19 @@ internal sealed class ProposalQueue(LocalMember member, EngineState state, RaftN
     private bool Propose(long now)
     {
         List<PendingRequest> arrived = inbox.Proposals.TakeAll();
-        if (arrived.Count == 0 && _waiting.Count == 0 && _forwarded.Count == 0)
-            return false;
+        _waiting.AddRange(arrived);
         if (CanPropose)
-        {
             ProposeForwarded(now);
-            while (CanPropose && _waiting.TryPeek(out PendingRequest? first))
-            {
-                if (first.Task.IsCompleted || TryPropose(first, now))
-                    _waiting.Dequeue();
-            }
-        }
-
-        for (int i = 0; i < arrived.Count;)
-        {
-            int together = CanPropose ? ProposeTogether(arrived, i, now) : 0;
-            i += together;
-            if (together > 0)
-                continue;
-            if (!CanPropose || !TryPropose(arrived[i], now))
-                _waiting.Enqueue(arrived[i]);
-            i++;
-        }
-
-        DropFinished();
-        return arrived.Count > 0;
+        int done = 0;
+        while (CanPropose && done < _waiting.Count)
+            done = ProposeTogether(done, now);
+        _waiting.RemoveRange(0, done);
+        return arrived.Count > 0 || done > 0;
     }
 
     private bool CanPropose => !_held && !IsRemoved && node.Lead != 0;
 
-    private bool MayPropose(PendingRequest request) => request.LeaderTerm is not { } term || (node.Role == RaftRole.Leader && node.Term == term);
+    private StepResult StepForwarded(Proposal proposal) => proposal.Number == 0 ? node.Step(proposal) : bound.Take(proposal);
 
     private void Keep(Proposal proposal, long now)
     {
@@ -113,7 +113,7 @@ internal sealed class ProposalQueue(LocalMember member, EngineState state, RaftN
     {
         while (_forwarded.TryPeek(out (Proposal Proposal, long Deadline) first))
         {
-            if (now <= first.Deadline && node.Step(first.Proposal) == StepResult.Dropped && node.Role == RaftRole.Leader)
+            if (now <= first.Deadline && StepForwarded(first.Proposal) == StepResult.Dropped && node.Role == RaftRole.Leader)
             {
                 _held = true;
                 return;
@@ -123,71 +123,80 @@ internal sealed class ProposalQueue(LocalMember member, EngineState state, RaftN
         }
     }
 
-    /// <summary>Proposes requests that arrived together as a group, with one append to the log and one message to each member.</summary>
-    /// <returns>The number proposed; 0 if the first has to be proposed separately.</returns>
-    private int ProposeTogether(List<PendingRequest> arrived, int from, long now)
+    /// <summary>Proposes waiting requests as a group, with one append to the log and one message to each member.</summary>
+    /// <returns>The position of the first request that still waits.</returns>
+    private int ProposeTogether(int from, long now)
     {
-        int bytesMax = node.Role == RaftRole.Leader ? LedBytesMax : ForwardedBytesMax;
-        int bytes = 0;
-        int count = 0;
-        while (count < _together.Length && from + count < arrived.Count && arrived[from + count] is { Change: null, Data: var data } request && MayPropose(request))
+        bool isBound = node.Role == RaftRole.Leader || peers.TakesBoundProposals(node.Lead);
+
+        // Read before the table is asked, which has every ID up to this index by then.
+        ulong applied = state.AppliedIndex;
+        int next = Gather(from, isBound);
+        if (_together.Count == 0)
+            return next;
+
+        var entries = new Entry[_together.Count];
+        bool hasIds = false;
+        for (int i = 0; i < entries.Length; i++)
         {
-            bytes += data.Length;
-            if (bytes > bytesMax)
-                break;
-            _together[count++] = data;
+            entries[i] = EntryOf(_together[i]);
+            hasIds |= _together[i].Context is IdentifiedCall;
         }
 
-        if (count < 2)
-            return 0;
-        StepResult result = node.Propose(_together.AsSpan(0, count));
-        _together.AsSpan(0, count).Clear();
-        if (result != StepResult.Accepted)
-            return 0;
-        for (int i = from; i < from + count; i++)
-        {
-            arrived[i].ProposedAt = now;
-            arrived[i].ProposedInTerm = node.Term;
-        }
-
-        return count;
-    }
-
-    /// <returns>False if the proposal has to wait.</returns>
-    private bool TryPropose(PendingRequest proposal, long now)
-    {
-        if (!MayPropose(proposal))
-        {
-            Refuse(proposal, EtcdErrors.NotLeader);
-            return true;
-        }
-
-        proposal.ProposedAt = now;
-        StepResult result = proposal.Change is { } change ? node.Propose(change) : node.Propose(proposal.Data);
-        if (result == StepResult.Accepted)
-        {
-            proposal.ProposedInTerm = node.Term;
-            return true;
-        }
+        ulong number = isBound ? bound.Send(entries, hasIds ? applied : 0) : 0;
 
         // A leader that drops proposals is transferring leadership, which lasts at most an election timeout.
-        _held = node.Role == RaftRole.Leader;
-        if (_held)
+        _held = isBound ? number == 0 : node.Step(new Proposal(node.Id, node.Id, entries)) == StepResult.Dropped;
+        foreach (PendingRequest request in _together)
+            (request.ProposedAt, request.ProposedInTerm, request.ProposalNumber) = (now, _held ? 0 : node.Term, number);
+        _together.Clear();
+        return _held ? from : next;
+    }
+
+    /// <summary>Fills <see cref="_together"/>, and answers the requests that must not be proposed.</summary>
+    /// <returns>The position after them.</returns>
+    private int Gather(int from, bool isBound)
+    {
+        int bytesLeft = node.Role == RaftRole.Leader ? LedBytesMax : ForwardedBytesMax;
+        int next = from;
+        for (; next < _waiting.Count && _together.Count < TogetherMax; next++)
+        {
+            PendingRequest request = _waiting[next];
+            if (_together.Count > 0 && request.Data.Length > bytesLeft)
+                break;
+            if (request.Task.IsCompleted || IsRefused(request, isBound))
+                continue;
+            _together.Add(request);
+            bytesLeft -= request.Data.Length;
+        }
+
+        return next;
+    }
+
+    private bool IsRefused(PendingRequest request, bool isBound)
+    {
+        if (RefusalOf(request, isBound) is not { } refusal)
             return false;
-        Refuse(proposal, MemberErrors.ProposalDropped);
+
+        // The caller of a write whose ID is known gets that write's result.
+        if (pending.Refuse(request.Id, refusal) && refusal != OnceErrors.CannotTell)
+            member.Metrics.ProposalsFailed.Increment();
         return true;
     }
 
-    private void Refuse(PendingRequest proposal, EtcdError error)
+    private EtcdError? RefusalOf(PendingRequest request, bool isBound)
     {
-        if (pending.Refuse(proposal.Id, error))
-            member.Metrics.ProposalsFailed.Increment();
+        if (request.LeaderTerm is { } term && (node.Role != RaftRole.Leader || node.Term != term))
+            return EtcdErrors.NotLeader;
+        if (request.ProposedAt != 0 && request.Context is { Cancellation.IsCancellationRequested: true })
+            return EtcdErrors.RequestCanceled;
+
+        // A leader that gets plain proposals would append an ID twice.
+        if (request.Context is IdentifiedCall call && !(isBound && outcomes.IsAbsentAfter(call.TicketIndex, call.Note.Key)))
+            return OnceErrors.CannotTell;
+        return null;
     }
 
-    /// <summary>Removes requests that have timed out, so that the queue is never longer than the number of waiting callers.</summary>
-    private void DropFinished()
-    {
-        while (_waiting.TryPeek(out PendingRequest? first) && first.Task.IsCompleted)
-            _waiting.Dequeue();
-    }
+    private static Entry EntryOf(PendingRequest request) =>
+        request.Change is { } change ? new(0, 0, EntryType.ConfChange, RaftCodec.ToBytes(change)) : new(0, 0, EntryType.Normal, request.Data);
 }

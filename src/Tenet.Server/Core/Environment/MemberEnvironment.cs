@@ -94,6 +94,9 @@ public record MemberEnvironment
     /// <summary>The memory that clients may hold together; null to derive it from the memory limit. Only simulations set it.</summary>
     internal long? BudgetBytes { get; init; }
 
+    /// <summary>The outcomes of writes that the member remembers; null to derive the number from the memory limit. Only simulations set it.</summary>
+    internal int? OutcomesMax { get; init; }
+
     /// <summary>The size from which a watch response is split into fragments; null for etcd's. Only simulations set it.</summary>
     internal long? FragmentBytes { get; init; }
 

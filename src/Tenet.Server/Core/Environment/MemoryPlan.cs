@@ -33,6 +33,9 @@ internal readonly record struct MemoryPlan(long FirstHeapBytes)
     /// <summary>The entries of peers' messages that wait for the consensus loop.</summary>
     public long InboxBytes => Math.Clamp(HeapBytes / 8, 8 << 20, 256 << 20);
 
+    /// <summary>The table of the outcomes of writes with an ID.</summary>
+    public long OutcomeBytes => Math.Min(HeapBytes / 64, 128 << 20);
+
     /// <summary>Above this, the key index, the leases and the users leave too little for the rest.</summary>
     public long StateBytesMax => Math.Max(HeapBytes / 5, (HeapBytes - FixedBytes) / 10 * 7);
 

@@ -113,7 +113,7 @@ internal abstract record ApplyReport
     public sealed record Snapshot(ulong Index, ConfState ConfState, ulong DropUpTo) : ApplyReport;
 
     /// <summary>A leader's snapshot has been installed: everything up to its index is applied.</summary>
-    public sealed record Installed : ApplyReport;
+    public sealed record Installed(ulong Term) : ApplyReport;
 }
 
 /// <summary>What the transport reports to the consensus loop.</summary>

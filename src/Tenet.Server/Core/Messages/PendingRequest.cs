@@ -61,6 +61,12 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
     /// <summary>The term in which Raft accepted the request; 0 until then. Belongs to the consensus loop.</summary>
     public ulong ProposedInTerm { get; set; }
 
+    /// <summary>The number of the bound proposal that has the request; 0 if there is none. Belongs to the consensus loop.</summary>
+    public ulong ProposalNumber { get; set; }
+
+    /// <summary>True if the request may be in a snapshot that this member has installed. Belongs to the consensus loop.</summary>
+    public bool MayBeInSnapshot { get; set; }
+
     public long ApplyStartedAt { get; set; }
 
     public long AppliedAt { get; set; }

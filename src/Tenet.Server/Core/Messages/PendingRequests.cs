@@ -64,14 +64,14 @@ internal sealed class PendingRequests
         }
     }
 
-    /// <summary>The requests that were proposed in a term before this one. They stay registered.</summary>
-    public List<PendingRequest> ProposedBefore(ulong term)
+    /// <summary>The requests that have been proposed and meet a condition. They stay registered.</summary>
+    public List<PendingRequest> Proposed(Func<PendingRequest, bool> condition)
     {
         List<PendingRequest> found = [];
         foreach (Shard shard in _shards)
         {
             lock (shard.Lock)
-                found.AddRange(shard.ById.Values.Where(request => request.ProposedInTerm != 0 && request.ProposedInTerm < term));
+                found.AddRange(shard.ById.Values.Where(request => request.ProposedInTerm != 0 && condition(request)));
         }
 
         return found;

@@ -117,15 +117,18 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
         proposal.Entries.Where(static entry => entry.Data.Length <= SmallEntryBytes).ToArray() is [_, ..] small ? proposal with { Entries = small } : null;
 
     /// <summary>Serializes a request; empty if it is too large.</summary>
-    /// <remarks>The note of the author does not count, so the limit is the same as in etcd.</remarks>
-    public static ReadOnlyMemory<byte> Encode(InternalRaftRequest request, int bytesMax, EntryAuthor noted)
+    /// <remarks>The notes of the author and of the write's ID do not count, so the limit is the same as in etcd.</remarks>
+    public static ReadOnlyMemory<byte> Encode(InternalRaftRequest request, int bytesMax, EntryAuthor noted, WriteNote? write = null)
     {
-        int noteBytes = AuthorNote.SizeOf(noted);
+        int writeBytes = write is null ? 0 : WriteNote.Size;
+        int noteBytes = AuthorNote.SizeOf(noted) + writeBytes;
         Memory<byte> data = ReceivedWrites.TryEncode(request, bytesMax, noteBytes);
         if (data.IsEmpty)
             data = request.Put is { } put ? PutEntry.Encode(put, request.Header, bytesMax, noteBytes) : EncodeAny(request, bytesMax, noteBytes);
-        if (!data.IsEmpty)
-            AuthorNote.Write(data.Span[^noteBytes..], noted);
+        if (data.IsEmpty)
+            return data;
+        AuthorNote.Write(data.Span[^noteBytes..^writeBytes], noted);
+        write?.Write(data.Span[^writeBytes..]);
         return data;
     }
 

@@ -58,7 +58,7 @@ internal sealed class Proposals(
         PendingRequest waiter;
         try
         {
-            if (Admission.Encode(request, bytesMax, NoteFor(request, context, who)) is not { IsEmpty: false } data)
+            if (Admission.Encode(request, bytesMax, NoteFor(request, context, who), (context as IdentifiedCall)?.Note) is not { IsEmpty: false } data)
                 return EtcdErrors.RequestTooLarge;
             waiter = new(id, request, data, context, startedAt, completions.OnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent };
         }

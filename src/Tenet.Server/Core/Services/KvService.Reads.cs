@@ -1,9 +1,11 @@
+using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
 using Tenet.State.Auth;
@@ -168,6 +170,21 @@ public sealed partial class KvService
             RefusalException cause = failure as RefusalException ?? _requests.Stepped.Report((CorruptionException)failure);
             throw cause.Error.After(context.Account.Effect).ToException();
         }
+    }
+
+    /// <summary>Gives the response of a write that was applied earlier, from the history of its keys.</summary>
+    /// <exception cref="RefusalException">That history is compacted, or the caller may not read it any more.</exception>
+    internal async ValueTask<Answer<T>> ReplayAsync<T>(RequestOp write, WriteOutcome outcome, CallContext context)
+        where T : class, IMessage
+    {
+        AuthIdentity who = await _requests.Access.IdentifyAsync(context);
+        _requests.Access.For(who).Check(new TxnRequest { Success = { write } }).ThrowIfRefused();
+        using WriteReplay replay = new(_data.Store, write, outcome.RevisionBefore, outcome.Succeeded, context.Account);
+        await _requests.Stepped.RunAsync(replay.Run(), context);
+        _requests.Headers.Fill(replay.Header);
+        var response = (T)replay.Response;
+        context.Account.AddWritten(response);
+        return replay.TakeRest() is { } rest ? await CompleteAsync(response, rest, context) : new(response);
     }
 
     /// <summary>Reads the records that a response lacks.</summary>

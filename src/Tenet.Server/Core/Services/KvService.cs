@@ -53,9 +53,7 @@ public sealed partial class KvService
         RequestTrace trace = Traced(pending, "check and update compact revision");
         if (request.Physical)
         {
-            // Committed, so that the compaction does not start again after a crash.
-            await _requests.WaitAsync(_compaction.WhenFinished(request.Revision), context);
-            await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
+            await WaitUntilCompactedAsync(request.Revision, context);
             trace.Step("physically apply compaction");
         }
 
@@ -64,6 +62,13 @@ public sealed partial class KvService
         if (trace.IsSlow)
             trace.Log(_member.Log, "compact", new LogField("revision", request.Revision), new LogField("response_revision", response.Header.Revision));
         return response;
+    }
+
+    /// <summary>Also waits for the commit, so that the compaction does not start again after a crash.</summary>
+    internal async Task WaitUntilCompactedAsync(long revision, CallContext context)
+    {
+        await _requests.WaitAsync(_compaction.WhenFinished(revision), context);
+        await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
     }
 
     internal async ValueTask<Answer<PutResponse>> AnswerAsync(PutRequest request, CallContext context)

@@ -38,6 +38,16 @@ internal sealed class MethodTable(CallGate gate)
         Add(route, new UnaryMethod<TRequest, TResult>(route.Path, requests ?? ProtobufCodec<TRequest>.Instance, codec, WholeAsync) { CursorHandler = gated });
     }
 
+    /// <summary>A write with an ID. The gate and the metrics take it for the method of etcd that it stands for.</summary>
+    public void Once<TRequest, TResponse>(
+        Route<TRequest, TResponse> route, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler, IMessageCodec<TRequest>? requests = null)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        Keys((Route<TRequest, TResponse>)route.StandsFor!, handler, requests);
+        _methods[^1] = _methods[^1] with { Path = route.Path, CountedAs = route.StandsFor!.Path };
+    }
+
     public void Stream<TRequest, TResponse>(Route<TRequest, TResponse> route, Func<TRequest, IResponseWriter<TResponse>, CallContext, Task> handler)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>

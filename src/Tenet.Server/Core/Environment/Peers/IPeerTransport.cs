@@ -51,6 +51,9 @@ public interface IPeerTransport
     /// <summary>True if a member said, when it was last connected, that as leader it renews leases only while a majority confirms it.</summary>
     internal bool ConfirmsRenewals(ulong memberId) => false;
 
+    /// <summary>True if a member said, when it was last connected, that it knows bound proposals. If that is out of date, it only ignores them.</summary>
+    internal bool TakesBoundProposals(ulong memberId) => false;
+
     /// <summary>A member's clock at the last probe; null if that has failed.</summary>
     internal ClockOffset? ClockOf(ulong memberId) => null;
 

@@ -1,0 +1,153 @@
+using System.Globalization;
+using Google.Protobuf;
+using Tenet.Foundation;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.Server.Requests;
+using Tenet.State.Apply;
+using Tenet.State.Auth;
+
+namespace Tenet.Server.Services;
+
+/// <summary>tenetpb.Once (docs/spec/writes.md): etcd's writes with an ID. An attempt either is the one that is applied, or gets that one's result.</summary>
+internal sealed class OnceService(EngineState state, IPeerTransport peers, WriteOutcomes outcomes, MemberRequests requests, KvService kv, LeaseService leases)
+{
+    private const int IdDigits = 32;
+
+    private delegate ValueTask<Answer<TResponse>> Execution<TRequest, TResponse>(OnceService service, TRequest request, CallContext context)
+        where TResponse : class;
+
+    private delegate ValueTask<Answer<TResponse>> Rebuilding<TRequest, TResponse>(OnceService service, TRequest request, WriteOutcome outcome, CallContext context)
+        where TResponse : class;
+
+    private KvService Kv => kv;
+
+    private LeaseService Leases => leases;
+
+    public ValueTask<TicketResponse> Ticket(TicketRequest request, CallContext context)
+    {
+        ulong applied = state.AppliedIndex;
+        MemberId lead = state.Lead;
+        bool takesIds = lead == 0 || state.IsLeader || peers.TakesBoundProposals(lead);
+        return new(new TicketResponse { Ticket = takesIds && state.History.Markers is [.., var newest] ? new WriteTicket(applied, newest.Hash).ToString() : "" });
+    }
+
+    public ValueTask<Answer<PutResponse>> Put(PutRequest request, CallContext context) => WriteAsync<PutRequest, PutResponse>(
+        request,
+        context,
+        static (service, put, call) => service.Kv.AnswerAsync(put, call),
+        static (service, put, outcome, call) => service.Kv.ReplayAsync<PutResponse>(new RequestOp { RequestPut = put }, outcome, call));
+
+    public ValueTask<Answer<DeleteRangeResponse>> DeleteRange(DeleteRangeRequest request, CallContext context) => WriteAsync<DeleteRangeRequest, DeleteRangeResponse>(
+        request,
+        context,
+        static (service, delete, call) => service.Kv.AnswerAsync(delete, call),
+        static (service, delete, outcome, call) => service.Kv.ReplayAsync<DeleteRangeResponse>(new RequestOp { RequestDeleteRange = delete }, outcome, call));
+
+    public ValueTask<Answer<TxnResponse>> Txn(TxnRequest request, CallContext context) => WriteAsync<TxnRequest, TxnResponse>(
+        request,
+        context,
+        static (service, txn, call) => service.Kv.AnswerAsync(txn, call),
+        static (service, txn, outcome, call) => service.Kv.ReplayAsync<TxnResponse>(new RequestOp { RequestTxn = txn }, outcome, call));
+
+    public ValueTask<Answer<CompactionResponse>> Compact(CompactionRequest request, CallContext context) => WriteAsync<CompactionRequest, CompactionResponse>(
+        request,
+        context,
+        static async (service, compaction, call) => new(await service.Kv.CompactAsync(compaction, call)),
+        static async (service, compaction, outcome, call) =>
+        {
+            if (compaction.Physical)
+                await service.Kv.WaitUntilCompactedAsync(compaction.Revision, call);
+            return new(new CompactionResponse { Header = service.HeaderOf(outcome) });
+        });
+
+    public ValueTask<Answer<LeaseGrantResponse>> LeaseGrant(LeaseGrantRequest request, CallContext context) => WriteAsync<LeaseGrantRequest, LeaseGrantResponse>(
+        request,
+        context,
+        static async (service, grant, call) => new(await service.Leases.LeaseGrant(grant, call)),
+        static (service, _, outcome, _) => outcome.Detail is GrantedLease lease
+            ? new(new Answer<LeaseGrantResponse>(new LeaseGrantResponse { Header = service.HeaderOf(outcome), ID = lease.Id, TTL = lease.Ttl }))
+            : throw OnceErrors.IdInUse.ToException());
+
+    public ValueTask<Answer<LeaseRevokeResponse>> LeaseRevoke(LeaseRevokeRequest request, CallContext context) => WriteAsync<LeaseRevokeRequest, LeaseRevokeResponse>(
+        request,
+        context,
+        static async (service, revoke, call) => new(await service.Leases.LeaseRevoke(revoke, call)),
+        static (service, _, outcome, _) => new(new Answer<LeaseRevokeResponse>(new LeaseRevokeResponse { Header = service.HeaderOf(outcome) })));
+
+    private async ValueTask<Answer<TResponse>> WriteAsync<TRequest, TResponse>(
+        TRequest request, CallContext context, Execution<TRequest, TResponse> execute, Rebuilding<TRequest, TResponse> rebuild)
+        where TRequest : IMessage
+        where TResponse : class
+    {
+        (UInt128 id, WriteTicket ticket) = MetadataOf(context);
+        bool isRepeat = context.RequestHeader(WriteMetadata.Repeat) == "true";
+
+        // A repeat finds an attempt that was committed before it, and so passes no admission that this attempt may have filled.
+        if (isRepeat || ticket.Index > state.AppliedIndex)
+            await requests.Reads.WaitAsync(context.Cancellation);
+        bool isOurs = ticket.Index <= state.AppliedIndex && ticket.BelongsTo(state.History);
+
+        // After that check, so that any switch of authentication between two attempts lies after the ticket, where it raises the floor.
+        AuthIdentity who = await requests.Access.IdentifyAsync(context);
+        WriteNote note = new(WriteKey.Of(id, who.User), RequestFingerprint.Of(request));
+        if (isOurs && !(isRepeat && outcomes.Find(note.Key) is not null))
+        {
+            try
+            {
+                return await execute(this, request, new IdentifiedCall(context, note, ticket.Index));
+            }
+            catch (RefusalException refusal) when ((isRepeat || refusal.Error == OnceErrors.CannotTell) && outcomes.Find(note.Key) is not null)
+            {
+                // This attempt or another has been applied, and its result is the answer.
+            }
+        }
+
+        WriteOutcome outcome = ResultOf(note, who, isRepeat);
+        try
+        {
+            Answer<TResponse> answer = await rebuild(this, request, outcome, context);
+            (context.Account.Effect, context.Account.Revision) = (EffectOf(outcome), outcome.Revision);
+            return answer;
+        }
+        catch (RefusalException refusal) when (WhyLost(refusal.Error) is { } why)
+        {
+            throw new EtcdError(refusal.Error.Code, OnceErrors.LostAt(outcome.Revision, why)).After(EffectOf(outcome)).ToException();
+        }
+    }
+
+    /// <exception cref="RefusalException">The write has no result here, or that is a refusal.</exception>
+    private WriteOutcome ResultOf(WriteNote note, AuthIdentity who, bool isRepeat)
+    {
+        if (outcomes.Find(note.Key) is not { Revision: > 0 } outcome)
+            throw OnceErrors.CannotTell.ToException();
+        requests.Access.Check(Right.User, who).ThrowIfRefused();
+        if (outcome.Fingerprint != note.Fingerprint)
+            throw OnceErrors.IdInUse.ToException();
+        if (outcome.Detail is EtcdError refusal)
+            throw (isRepeat ? OnceErrors.Refused(refusal.Code, refusal.Message) : refusal).ToException();
+        return outcome;
+    }
+
+    private ResponseHeader HeaderOf(WriteOutcome outcome) => requests.Headers.Fill(new ResponseHeader { Revision = outcome.Revision });
+
+    private static CallEffect EffectOf(WriteOutcome outcome) => outcome.HasChanged ? CallEffect.Written : CallEffect.Executed;
+
+    /// <returns>Null if another attempt may get the answer.</returns>
+    private static string? WhyLost(EtcdError error) =>
+        error == LimitErrors.RevisionLost ? "the history that it has read is compacted"
+        : error == EtcdErrors.PermissionDenied ? "its user has lost the permission since"
+        : null;
+
+    private static (UInt128 Id, WriteTicket Ticket) MetadataOf(CallContext context)
+    {
+        UInt128 id = 0;
+        bool hasId = context.RequestHeader(WriteMetadata.Id) is { Length: IdDigits } digits
+            && UInt128.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out id);
+        return hasId && WriteTicket.Parse(context.RequestHeader(WriteMetadata.Ticket)) is { } ticket ? (id, ticket) : throw OnceErrors.BadMetadata.ToException();
+    }
+}
