@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks a model with Spin for each line of cases.txt.
-#   check.sh [--trace] [PATTERN]   only the cases whose names match; --trace prints the steps that lead to each finding
+#   check.sh [--trace] [PATTERN]   only the cases whose MODEL/NAME matches; --trace prints the steps that lead to each finding
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 trace=
@@ -65,12 +65,12 @@ as_expected() {
 ran=0 failed=0
 while read -r -a fields; do
   name=${fields[0]:-#}
-  [[ $name != \#* && $name =~ $pattern ]] || continue
+  [[ $name != \#* && "${fields[1]}/$name" =~ $pattern ]] || continue
   expected=${fields[2]} began=$SECONDS verdict=ok
   rm -f case.pml.trail
   write_case "${fields[@]:1}" >case.pml
   { search "$expected" >output 2>&1 </dev/null && as_expected "$expected"; } || verdict=FAILED
-  printf '%-6s %-36s %-11s %9s states %3d s\n' "$verdict" "$name" "$expected" "$(awk '/states, stored/ { print $1 }' output)" $((SECONDS - began))
+  printf '%-6s %-36s %-13s %9s states %3d s\n' "$verdict" "$name" "$expected" "$(awk '/states, stored/ { print $1 }' output)" $((SECONDS - began))
   ran=$((ran + 1))
   [[ $verdict == ok ]] || { failed=$((failed + 1)); cat output; }
   if [[ -f case.pml.trail && ( -n $trace || $verdict != ok ) ]]; then
