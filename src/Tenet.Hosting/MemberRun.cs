@@ -226,7 +226,7 @@ internal sealed class MemberRun : IAsyncDisposable
         });
         member.Maintenance.ServingChanged = health.SetServing;
         log.Info("grpc service status changed", new LogField("service", ""), new LogField("status", "SERVING"));
-        Method[] methods = [.. ServiceMethods.Of(member), .. health.Methods.Select(member.Gate.Limited)];
+        Method[] methods = [.. ServiceMethods.All(member), .. health.Methods.Select(member.Gate.Limited)];
         if (options.GrpcReflection)
             methods = [.. methods, .. new ReflectionService(methods).Methods.Select(member.Gate.Limited)];
         bool httpApart = options.ListenClientHttpUrls.Count > 0;

@@ -58,6 +58,54 @@ public sealed class RaftNodeTests
         Assert.Equal(RaftRole.Follower, node.Role);
     }
 
+    [Theory]
+    [InlineData("a voter in the leader's term", true)]
+    [InlineData("no term", false)]
+    [InlineData("an earlier term", false)]
+    [InlineData("a learner", false)]
+    [InlineData("four voters", false)]
+    [InlineData("a change that is not applied", false)]
+    [InlineData("a joint configuration", false)]
+    [InlineData("a leader that was removed", false)]
+    public void A_read_needs_no_heartbeats_only_if_the_asking_follower_and_the_leader_are_a_majority(string situation, bool isAnswered)
+    {
+        RaftNode node = LeaderOfThree();
+        ConfChangeSingle addition = new(situation == "a learner" ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode, 4);
+        if (situation is "a learner" or "four voters")
+            node.ApplyConfChange(new ConfChangeV2(null, [addition], default));
+        if (situation == "a change that is not applied")
+            node.Propose(new ConfChangeV2(null, [addition], default));
+        if (situation == "a joint configuration")
+            node.ApplyConfChange(new ConfChangeV2(ConfChangeTransition.JointExplicit, [new(ConfChangeType.RemoveNode, 3)], default));
+        if (situation == "a leader that was removed")
+            node.ApplyConfChange(new ConfChangeV2(null, [new(ConfChangeType.RemoveNode, 1)], default));
+        Drive(node);
+
+        ulong term = situation switch { "no term" => 0, "an earlier term" => node.Term - 1, _ => node.Term };
+        ReadIndexRequest request = new(1, situation == "a learner" ? 4UL : 2, [new Entry { Data = new byte[] { 7 } }]) { AskedInTerm = term };
+        node.Step(RaftCodec.ReadMessage(RaftCodec.ToBytes(request)));
+        Type expected = isAnswered ? typeof(ReadIndexResponse) : typeof(Heartbeat);
+        Assert.Equal([expected], node.TakeReady().Messages.Select(static message => message.GetType()).Distinct());
+    }
+
+    [Fact]
+    public void A_follower_vouches_only_for_its_own_reads_and_only_without_a_floor()
+    {
+        _storage.ApplySnapshot(new Snapshot(2, 1, new ConfState([1, 2, 3]), default));
+        RaftNode node = Node(new RaftOptions { Id = 1, ConfirmsByAsking = true });
+        ulong Vouched(Action ask)
+        {
+            node.Step(new Heartbeat(1, 2, 5, 0, default));
+            ask();
+            return node.TakeReady().Messages.OfType<ReadIndexRequest>().Single().AskedInTerm;
+        }
+
+        Assert.Equal(5UL, Vouched(() => node.ReadIndex(new byte[] { 7 })));
+        Assert.Equal(4UL, Vouched(() => node.Step(new ReadIndexRequest(1, 3, [default]) { AskedInTerm = 4 })));
+        node.TakeFloor(new Floor(5, new EntryId(1, 2)));
+        Assert.Equal(0UL, Vouched(() => node.ReadIndex(new byte[] { 7 })));
+    }
+
     [Fact]
     public void A_batch_is_one_append_and_one_answer()
     {

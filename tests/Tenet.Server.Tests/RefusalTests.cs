@@ -200,9 +200,9 @@ public sealed class RefusalTests
     public void Every_path_of_the_table_is_there_once()
     {
         using TestMember member = TestMember.Started();
-        string[] paths = [.. ServiceMethods.Of(member.Member).Select(method => method.Path).Order(StringComparer.Ordinal)];
+        string[] paths = [.. ServiceMethods.All(member.Member).Select(method => method.Path).Order(StringComparer.Ordinal)];
         Assert.Equal(paths.Distinct(), paths);
-        Assert.Equal(71, paths.Length);
+        Assert.Equal(78, paths.Length);
     }
 
     [Fact]

@@ -72,7 +72,7 @@ internal sealed class MemberWorld : IDisposable
             WalSegmentBytes = 1 << 20,
         });
         await member.Ready.WaitAsync(FrameConnection.MaxWait);
-        IReadOnlyList<Method> methods = ServiceMethods.Of(member);
+        IReadOnlyList<Method> methods = ServiceMethods.All(member);
         GrpcServer server = await GrpcServer.StartAsync(new GrpcServerOptions
         {
             Listeners = [new RpcListener("http://127.0.0.1:0") { Gateway = true, Access = HttpAccess.Everybody }],

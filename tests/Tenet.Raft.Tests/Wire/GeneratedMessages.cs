@@ -102,7 +102,12 @@ internal static class GeneratedMessages
         switch (full.Type)
         {
             case Pb.MessageType.MsgProp:
+                AddEntries(sparse, full);
+                break;
             case Pb.MessageType.MsgReadIndex:
+                // Only Tenet assigns logTerm here (docs/spec/writes.md).
+                if (full.LogTerm > 0)
+                    sparse.LogTerm = full.LogTerm;
                 AddEntries(sparse, full);
                 break;
             case Pb.MessageType.MsgApp:

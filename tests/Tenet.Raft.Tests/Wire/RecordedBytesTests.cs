@@ -71,6 +71,19 @@ public sealed class RecordedBytesTests
     }
 
     [Fact]
+    public void Bound_proposals_and_receipts_keep_their_bytes_and_have_types_that_etcd_lacks()
+    {
+        const string Bound = "08601001180220053009" + "3a03220107" + "402a";
+        var proposal = Assert.IsType<Proposal>(Read(Bound));
+        Assert.Equal((5UL, 42UL, 9UL, 7), (proposal.Term, proposal.Number, proposal.CheckedIndex, Assert.Single(proposal.Entries).Data.Span[0]));
+        Assert.Equal(Bound, Convert.ToHexStringLower(RaftCodec.ToBytes(proposal)));
+
+        const string Receipt = "08611002180120053009402a";
+        Assert.Equal(new ProposalReceipt(2, 1, Term: 5, Number: 42, Index: 9), Read(Receipt));
+        Assert.Equal(Receipt, Convert.ToHexStringLower(RaftCodec.ToBytes(Read(Receipt))));
+    }
+
+    [Fact]
     public void Messages_are_written_in_the_form_that_older_members_accepted()
     {
         const string Own10 = "e3848e94a8f080e7a501";

@@ -32,6 +32,8 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
 
     public long WalSegmentBytes { get; set; } = new Wal.WalOptions().SegmentBytes;
 
+    public int? OutcomesMax { get; set; }
+
     public RecordingLog Log { get; private set; } = new();
 
     public Member? Member { get; private set; }
@@ -102,6 +104,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             Pool = probe => Pool(probe),
             KeepsTimes = true,
             WalSegmentBytes = WalSegmentBytes,
+            OutcomesMax = OutcomesMax,
             HealingFor = _healingSince is { } since ? cluster.Clock.GetElapsedTime(since) + TimeSpan.FromTicks(1) : TimeSpan.Zero,
             BackendLockTimeout = TimeSpan.Zero,
             Peers = cluster.Network.NewPort(ListensAt),

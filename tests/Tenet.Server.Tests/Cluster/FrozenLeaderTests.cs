@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
+using Tenet.Server.Peers;
 using Tenet.Server.Tests.Support;
 using Tenet.State.Mvcc;
 using ClusterMember = Tenet.State.Members.ClusterMember;
@@ -58,16 +59,34 @@ public sealed class FrozenLeaderTests
 
     [Theory]
     [MemberData(nameof(WriteCalls))]
-    public void A_write_ends_soon_after_the_election_with_its_outcome_open(string name)
+    public void A_write_is_finished_by_the_new_leader_unless_it_changes_the_membership(string name)
+    {
+        for (int number = 0; number < 2; number++)
+        {
+            TestCluster cluster = WithLease();
+            ClusterMemberUnderTest old = cluster.Leader;
+            old.Freeze();
+            Task write = Writes[name](cluster.FollowerOf(old, number).Running, cluster.Call);
+            cluster.RunUntil(() => cluster.FindLeader() is { } leader && leader != old);
+            cluster.RunFor(Soon / 10);
+            Assert.Equal(name == "member update" ? EtcdErrors.TimeoutDueToLeaderFail : null, RefusalOf(write));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(WriteCalls))]
+    public void A_write_to_an_older_leader_ends_soon_after_the_election_with_its_outcome_open(string name)
     {
         TestCluster cluster = WithLease();
+        cluster.Network.Kind = PeerKind.OlderTenet;
         Assert.All(CallFrozenLeader(cluster, Writes[name]), static call => Assert.Equal(EtcdErrors.TimeoutDueToLeaderFail, RefusalOf(call)));
     }
 
     [Fact]
-    public void A_write_that_the_old_leader_passes_on_late_is_carried_out_once()
+    public void A_write_that_an_older_leader_passes_on_late_is_carried_out_once()
     {
         TestCluster cluster = WithLease();
+        cluster.Network.Kind = PeerKind.OlderTenet;
         ClusterMemberUnderTest old = cluster.Leader;
         ClusterMemberUnderTest follower = cluster.FollowerOf(old);
         List<Message> late = [];
@@ -92,9 +111,10 @@ public sealed class FrozenLeaderTests
     }
 
     [Fact]
-    public void A_write_that_reached_the_new_leader_succeeds_however_slow_the_disks_are()
+    public void A_write_that_an_older_leader_has_passed_on_succeeds_however_slow_the_disks_are()
     {
         TestCluster cluster = TestCluster.Started();
+        cluster.Network.Kind = PeerKind.OlderTenet;
         ClusterMemberUnderTest old = cluster.Leader;
         ClusterMemberUnderTest follower = cluster.FollowerOf(old);
         ClusterMemberUnderTest heir = cluster.FollowerOf(old, 1);

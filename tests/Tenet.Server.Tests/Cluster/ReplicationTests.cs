@@ -58,17 +58,17 @@ public sealed class ReplicationTests
         ClusterMemberUnderTest old = cluster.Leader;
         cluster.Put(old, "a", "1");
         cluster.Network.Connects = (from, to) => from != old.Id && to != old.Id;
-        Task<PutResponse> lost = old.Running.Kv.Put(TestMember.PutRequest("a", "lost"), cluster.Call).AsTask();
+        Task<PutResponse> late = old.Running.Kv.Put(TestMember.PutRequest("a", "late"), cluster.Call).AsTask();
         Task<State.Mvcc.RangeResult> read = old.Running.Kv.Range(new RangeRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") }, cluster.Call).AsTask();
         cluster.RunUntil(() => cluster.FindLeader() is { } leader && leader != old);
-        cluster.Put(cluster.Leader, "a", "2");
+        long newer = cluster.Put(cluster.Leader, "a", "2").Header.Revision;
         Assert.False(read.IsCompletedSuccessfully);
-        Assert.False(lost.IsCompletedSuccessfully);
+        Assert.False(late.IsCompletedSuccessfully);
         cluster.Network.Connects = static (_, _) => true;
         cluster.Settle();
-        Assert.Equal("2", cluster.Get(old, "a"));
-        cluster.RunUntil(() => lost.IsCompleted && read.IsCompleted);
-        Assert.False(lost.IsCompletedSuccessfully);
+        cluster.RunUntil(() => late.IsCompleted && read.IsCompleted);
+        Assert.Equal(newer + 1, cluster.Run(late).Header.Revision);
+        Assert.Equal("late", cluster.Get(old, "a"));
     }
 
     [Fact]

@@ -17,5 +17,5 @@ internal static class MemberCalls
         where TResponse : class, IMessage<TResponse>, new() =>
         ((ServerStreamMethod<TRequest, TResponse>)MethodOf(member, route)).Handler(request, responses, call);
 
-    private static Method MethodOf(Member member, Route route) => ServiceMethods.Of(member).Single(method => method.Path == route.Path);
+    private static Method MethodOf(Member member, Route route) => ServiceMethods.All(member).Single(method => method.Path == route.Path);
 }

@@ -26,8 +26,10 @@ internal sealed class Proposals(
     ConsensusInbox consensus)
 {
     /// <summary>Replicates what the member itself asks for and waits until it has been applied here.</summary>
+    /// <param name="request">What to replicate.</param>
+    /// <param name="leaderTerm">Propose it only while this member leads in this term.</param>
     /// <returns>The result; refusals are results too. The response belongs to the caller.</returns>
-    public ValueTask<ApplyOutcome> SubmitAsync(InternalRaftRequest request) => ResultOf(Submit(request, null));
+    public ValueTask<ApplyOutcome> SubmitAsync(InternalRaftRequest request, ulong? leaderTerm = null) => ResultOf(Submit(request, null, leaderTerm: leaderTerm));
 
     /// <summary>Proposes a configuration change and waits until it is in force on this member; its identifier is given here.</summary>
     public ValueTask<ApplyOutcome> SubmitChangeAsync(ConfChange change, CallContext? context)

@@ -243,7 +243,7 @@ internal sealed class VersionLoop : ITurn
         }
 
         _decided = decided;
-        _deciding = Submit(new InternalRaftRequest { ClusterVersionSet = new ClusterVersionSetRequest { Ver = decided.ToString(3) } });
+        _deciding = Submit(new InternalRaftRequest { ClusterVersionSet = new ClusterVersionSetRequest { Ver = decided.ToString(3) } }, _state.Term);
     }
 
     /// <summary>A downgrade is over when every member announces the target version.</summary>
@@ -257,13 +257,13 @@ internal sealed class VersionLoop : ITurn
         if (versions.Any(version => ClusterVersions.Minor(version) != target))
             return;
         _member.Log.Info("the cluster has been downgraded", new LogField("cluster-version", downgrade.TargetVersion));
-        _deciding = Submit(new InternalRaftRequest { DowngradeInfoSet = new DowngradeInfoSetRequest { Enabled = false } });
+        _deciding = Submit(new InternalRaftRequest { DowngradeInfoSet = new DowngradeInfoSetRequest { Enabled = false } }, _state.Term);
     }
 
-    /// <summary>Proposes a request; its result wakes this loop.</summary>
-    private Task<ApplyOutcome> Submit(InternalRaftRequest request)
+    /// <summary>Proposes a request; its result wakes this loop. A leader's decision has its term, so that it never follows that of a successor.</summary>
+    private Task<ApplyOutcome> Submit(InternalRaftRequest request, ulong? leaderTerm = null)
     {
-        Task<ApplyOutcome> task = _requests.SubmitAsync(request).AsTask();
+        Task<ApplyOutcome> task = _requests.SubmitAsync(request, leaderTerm).AsTask();
         task.GetAwaiter().UnsafeOnCompleted(WakeOnly);
         return task;
     }
