@@ -34,7 +34,7 @@ bit hasTicket, ticketRestored;
 typedef Attempt { mtype state = Unsent; byte user, applied, checked };
 Attempt attempt[ATTEMPTS];
 
-hidden int k, found, count, floor;
+hidden int k, found, count, horizon;
 
 #define it attempt[a]
 #define SWITCHED(index) (switchAt && switchAt <= index)
@@ -158,16 +158,16 @@ inline lookAfterSnapshot(a) {
 
 #define FOREIGN  (ticketRestored != restored && !IGNORE_HISTORY)
 #define AHEAD    (ticket > committed && !IGNORE_AHEAD)
-#define TOO_OLD  (ticket < floor && !IGNORE_FLOOR)
+#define TOO_OLD  (ticket < horizon && !IGNORE_HORIZON)
 
 /* Eviction, a start or a snapshot has taken the entries up to "gone" out of the table. A start has noted the others without results. */
 inline look(a, gone, replayed) {
     d_step {
         it.state == Looking && gone <= it.applied ->
-        floor = MAX((KEEP_FLOOR -> 0 : gone), (SWITCHED(it.applied) && !KEEP_FLOOR_AT_SWITCH -> switchAt : 0));
+        horizon = MAX((KEEP_HORIZON -> 0 : gone), (SWITCHED(it.applied) && !KEEP_HORIZON_AT_SWITCH -> switchAt : 0));
         search(a, gone, it.applied);
         found = (replayed && SKIP_REPLAYED || LOOK_ONCE && it.checked -> 0 : found);
-        printf("> attempt %d looks at the entries after %d up to %d, with floor %d, and finds %d\n", a, gone, it.applied, floor, found);
+        printf("> attempt %d looks at the entries after %d up to %d, with horizon %d, and finds %d\n", a, gone, it.applied, horizon, found);
         if
         :: found && !replayed ->
             report(WRONG_RESULT, OWNER(log[found].attempt) != OWNER(a));
@@ -194,12 +194,12 @@ inline append(a) {
     printf("> entry %d is attempt %d\n", last, a)
 }
 
-/* Its table and its unapplied entries together hold all that comes after its floor. */
-inline take(a, itsFloor) {
+/* Its table and its unapplied entries together hold all that comes after its horizon. */
+inline take(a, itsHorizon) {
     d_step {
-        it.state == Proposed && last < LENGTH && itsFloor <= committed && (it.checked > itsFloor || IGNORE_CHECKED) ->
-        floor = (IGNORE_TABLE -> committed : itsFloor); count = (IGNORE_UNAPPLIED -> committed : last);
-        search(a, floor, count);
+        it.state == Proposed && last < LENGTH && itsHorizon <= committed && (it.checked > itsHorizon || IGNORE_CHECKED) ->
+        horizon = (IGNORE_TABLE -> committed : itsHorizon); count = (IGNORE_UNAPPLIED -> committed : last);
+        search(a, horizon, count);
         if
         :: found
         :: else -> append(a)

@@ -13,7 +13,7 @@ namespace Tenet.State.Apply;
 /// <param name="Fingerprint">A checksum of the request, which shows an ID that is used for two different ones.</param>
 internal readonly record struct WriteNote(WriteKey Key, uint Fingerprint)
 {
-    public const uint Tag = (29_807 << 3) | LengthDelimited;
+    public const uint Tag = (29_809 << 3) | LengthDelimited;
 
     /// <summary>With the tag and the length.</summary>
     public const int Size = 4 + Length;

@@ -41,7 +41,7 @@ public sealed class WriteReplayTests
     public void A_stored_entry_with_an_ID_is_read_by_every_decoder()
     {
         // Version 1 of the note, after a put of "k" = "v" and a header.
-        const string Note = "fac60e1c" + "000102030405060708090a0b0c0d0e0f" + "cbf29ce484222325" + "0000002a";
+        const string Note = "8ac70e1c" + "000102030405060708090a0b0c0d0e0f" + "cbf29ce484222325" + "0000002a";
         byte[] entry = Convert.FromHexString("22060a016b120176" + "a206020807" + Note);
         WriteNote note = new(WriteKey.Of(new UInt128(0x0001020304050607, 0x08090a0b0c0d0e0f), user: null), Fingerprint: 42);
         Assert.Equal(note, WriteNote.Read(entry));

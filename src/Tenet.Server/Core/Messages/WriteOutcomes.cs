@@ -6,8 +6,8 @@ using Tenet.State.Apply;
 namespace Tenet.Server.Messages;
 
 /// <summary>
-/// What became of the recent writes that had an ID (docs/spec/writes.md). It has every ID that was applied here after its floor. Whatever makes it forget
-/// raises the floor, so "not in the table" never passes for "not applied". The apply loop adds to it, and any thread reads.
+/// What became of the recent writes that had an ID (docs/spec/writes.md). It has every ID that was applied here after its horizon. Whatever makes it forget
+/// raises the horizon, so "not in the table" never passes for "not applied". The apply loop adds to it, and any thread reads.
 /// </summary>
 /// <param name="clock">Only decides when to forget.</param>
 /// <param name="countMax">Gives the number of outcomes that fit.</param>
@@ -28,7 +28,7 @@ internal sealed class WriteOutcomes(TimeProvider clock, Func<int> countMax)
     private Dictionary<WriteKey, WriteOutcome> _newer = new(Keys);
     private ulong _olderEnd;
     private long _newerSince = clock.GetTimestamp();
-    private ulong _floor;
+    private ulong _horizon;
 
     /// <summary>Clients choose the IDs, so each part goes into the runtime's seeded hash by itself.</summary>
     public static EqualityComparer<WriteKey> Keys { get; } = EqualityComparer<WriteKey>.Create(
@@ -41,7 +41,7 @@ internal sealed class WriteOutcomes(TimeProvider clock, Func<int> countMax)
     public void StartAfter(ulong index)
     {
         lock (_lock)
-            _floor = Math.Max(_floor, index);
+            _horizon = Math.Max(_horizon, index);
     }
 
     /// <summary>Must come before the applied index reaches the entry.</summary>
@@ -67,13 +67,13 @@ internal sealed class WriteOutcomes(TimeProvider clock, Func<int> countMax)
     public bool IsAbsentAfter(ulong index, WriteKey key)
     {
         lock (_lock)
-            return index >= _floor && !_newer.ContainsKey(key) && !_older.ContainsKey(key);
+            return index >= _horizon && !_newer.ContainsKey(key) && !_older.ContainsKey(key);
     }
 
     private void TurnOver(ulong newerEnd)
     {
         if (_older.Count > 0)
-            _floor = Math.Max(_floor, _olderEnd);
+            _horizon = Math.Max(_horizon, _olderEnd);
         (_older, _olderEnd) = (_newer, newerEnd);
         (_newer, _newerSince) = (new(Keys), clock.GetTimestamp());
     }

@@ -92,7 +92,7 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
             await requests.Reads.WaitAsync(context.Cancellation);
         bool isOurs = ticket.Index <= state.AppliedIndex && ticket.BelongsTo(state.History);
 
-        // After that check, so that any switch of authentication between two attempts lies after the ticket, where it raises the floor.
+        // After that check, so that any switch of authentication between two attempts lies after the ticket, where it raises the horizon.
         AuthIdentity who = await requests.Access.IdentifyAsync(context);
         WriteNote note = new(WriteKey.Of(id, who.User), RequestFingerprint.Of(request));
         if (isOurs && !(isRepeat && outcomes.Find(note.Key) is not null))
