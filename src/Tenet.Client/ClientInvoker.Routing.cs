@@ -28,6 +28,8 @@ public sealed partial class ClientInvoker
         if (RequiresLeader(request, options) != options.RequiresLeader)
             options = options with { RequiresLeader = !options.RequiresLeader };
         Repetition? repetition = null;
+        OnceWrite? write = OnceWrite.Of(Pool, method.Path, request);
+        (Epoch? epoch, long floor) = (null, 0);
         long startedAt = Time.Milliseconds();
         try
         {
@@ -36,12 +38,12 @@ public sealed partial class ClientInvoker
                 ThrowIfDisposed();
                 ValueTask<string?> login = TokenAsync(method.Path, repetition?.Remaining() ?? options, cancellation);
                 if (!login.IsCompleted)
-                    repetition ??= new(this, method.Path, request, options, startedAt);
+                    repetition ??= new(this, method.Path, request, write, options, startedAt);
                 string? token = await login.ConfigureAwait(false);
                 RoutedEndpoint? endpoint = repetition is null ? Pool.TryNext(startedAt) : null;
                 if (endpoint is null)
                 {
-                    repetition ??= new(this, method.Path, request, options, startedAt);
+                    repetition ??= new(this, method.Path, request, write, options, startedAt);
                     endpoint = await repetition.WaitForEndpointAsync(cancellation).ConfigureAwait(false);
 
                     // A probe may have dropped the token meanwhile.
@@ -49,12 +51,31 @@ public sealed partial class ClientInvoker
                         continue;
                 }
 
+                if (write?.TryPrepare(endpoint, options, token) == false)
+                {
+                    repetition ??= new(this, method.Path, request, write, options, startedAt);
+                    if (await write.PrepareAsync(endpoint, repetition.Remaining(), token, cancellation).ConfigureAwait(false) is { } obstacle)
+                    {
+                        await repetition.AfterAsync(obstacle, endpoint, token, cancellation).ConfigureAwait(false);
+                        continue;
+                    }
+                }
+
                 CallOptions remaining = repetition?.Remaining() ?? options;
-                Epoch? epoch = Pool.History?.Current;
-                long floor = epoch?.Revision ?? 0;
+                ClientMethod<TRequest, TResponse> sent = method;
+                if (write?.Id is { } id)
+                    (sent, remaining) = (method with { Path = write.Path }, remaining with { WriteId = id });
+
+                // A repeat gets the answer of the attempt that was executed. Its revision may be below those that were seen since.
+                if (write is not { IsOpen: true })
+                {
+                    epoch = Pool.History?.Current;
+                    floor = epoch?.Revision ?? 0;
+                }
+
                 try
                 {
-                    TResult result = await make(method, request!, new Attempt(endpoint, remaining, token, cancellation)).ConfigureAwait(false);
+                    TResult result = await make(sent, request!, new Attempt(endpoint, remaining, token, cancellation)).ConfigureAwait(false);
                     if (epoch is not null)
                         await Pool.History!.CheckAsync(endpoint, request, result, (epoch, floor)).WaitAsync(cancellation).ConfigureAwait(false);
 
@@ -67,14 +88,14 @@ public sealed partial class ClientInvoker
                 {
                     if (epoch is not null)
                         await Pool.History!.CheckRefusalAsync(endpoint, request, failure).WaitAsync(cancellation).ConfigureAwait(false);
-                    repetition ??= new(this, method.Path, request, options, startedAt);
+                    repetition ??= new(this, method.Path, request, write, options, startedAt);
                     await repetition.AfterAsync(failure, endpoint, token, cancellation).ConfigureAwait(false);
                 }
             }
         }
         catch (CallException failure)
         {
-            throw FailureKinds.Typed(failure, method.Path, repetition is { MayHaveWritten: true });
+            throw FailureKinds.Typed(write?.Conclude(failure) ?? failure, method.Path, repetition is { MayHaveWritten: true });
         }
     }
 

@@ -15,8 +15,8 @@ namespace Tenet.Client;
 
 /// <summary>
 /// Makes calls to a cluster with the credentials of one user, at any endpoint that is ready. A request that was not sent is tried at
-/// another endpoint until its deadline. A request that may have been executed is repeated only if it is a read. Without a deadline, a call
-/// waits until an endpoint can be reached.
+/// another endpoint until its deadline. A request that may have been executed is repeated only if it is a read, or a write whose ID lets
+/// Tenet apply it once. Without a deadline, a call waits until an endpoint can be reached.
 /// </summary>
 public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
 {

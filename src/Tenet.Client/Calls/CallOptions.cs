@@ -28,4 +28,7 @@ public sealed record CallOptions
 
     /// <summary>The maximum size of a response, if it is to be less than the channel's.</summary>
     internal int ReceiveBytesMax { get; init; } = int.MaxValue;
+
+    /// <summary>For one attempt at a write of <c>tenetpb.Once</c>; null for any other call.</summary>
+    internal WriteId? WriteId { get; init; }
 }

@@ -22,6 +22,7 @@ public sealed partial class Channel : IPiecewiseInvoker
         byte[] frame = MessageWriter.Rent(method.RequestCodec, request, _options.SendBytesMax, out int length);
         MessageContent content = new(frame, length);
         HttpResponseMessage? response = null;
+        Interlocked.Increment(ref _openCalls);
         try
         {
             response = await _http.SendAsync(Compose(method.Path, content, options, token), cancellation).ConfigureAwait(false);
@@ -48,6 +49,7 @@ public sealed partial class Channel : IPiecewiseInvoker
         }
         finally
         {
+            Interlocked.Decrement(ref _openCalls);
             response?.Dispose();
         }
     }

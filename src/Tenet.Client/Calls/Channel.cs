@@ -7,6 +7,7 @@ using System.Runtime.CompilerServices;
 using Tenet.Client.Calls.Http2;
 using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Net;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
 
@@ -128,7 +129,8 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         try
         {
             CancellationToken stop = deadline?.Token ?? cancellation;
-            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token, options.RequiresLeader), frame.AsSpan(0, length), bytesMax) is { } exchange)
+            if (options.Metadata.Count == 0
+                && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token, options.RequiresLeader, options.WriteId), frame.AsSpan(0, length), bytesMax) is { } exchange)
             {
                 try
                 {
@@ -293,6 +295,14 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
             headers.TryAddWithoutValidation(CallMetadata.ApiVersionName, CallMetadata.ApiVersion);
         if (token is not null)
             headers.TryAddWithoutValidation(CallMetadata.TokenName, token);
+        if (options.WriteId is { } write)
+        {
+            headers.TryAddWithoutValidation(WriteMetadata.Id, write.Id.ToString(WriteId.Format));
+            headers.TryAddWithoutValidation(WriteMetadata.Ticket, write.Ticket);
+            if (write.IsRepeat)
+                headers.TryAddWithoutValidation(WriteId.Repeat.Key, WriteId.Repeat.Value);
+        }
+
         if (TraceContext.Current is { } trace)
         {
             headers.TryAddWithoutValidation("traceparent", trace.Parent);

@@ -17,5 +17,9 @@ internal static class RequestKinds
     public static bool IsReadingTxn(object? request) =>
         request is TxnRequest txn && txn.Success.Count + txn.Failure.Count > 0 && !Any(txn, static operation => operation.RequestRange is null);
 
+    /// <summary>True for a transaction that has a put or a deletion, in any branch and at any depth.</summary>
+    public static bool ChangesKeys(TxnRequest txn) =>
+        Any(txn, static operation => operation.RequestPut is not null || operation.RequestDeleteRange is not null || (operation.RequestTxn is { } inner && ChangesKeys(inner)));
+
     private static bool Any(TxnRequest txn, Func<RequestOp, bool> test) => txn.Success.Any(test) || txn.Failure.Any(test);
 }

@@ -43,6 +43,9 @@ internal static class FailureKinds
 
     public static bool IsDenied(CallException failure) => failure.Code is StatusCode.PermissionDenied or StatusCode.Unauthenticated || s_denied.Contains(failure.Message);
 
+    /// <summary>True if the caller's credentials were refused, and not the path, as by a gateway.</summary>
+    public static bool IsAboutUser(CallException failure) => failure.Code == StatusCode.Unauthenticated || s_denied.Contains(failure.Message);
+
     /// <summary>True if the failure is a state of the network or the member, and no answer to the request.</summary>
     public static bool IsTemporary(CallException failure) =>
         failure.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled or StatusCode.Internal
@@ -54,6 +57,8 @@ internal static class FailureKinds
     public static CallException Typed(CallException failure, bool mayHaveWritten = false)
     {
         (StatusCode code, string text, Exception? inner, bool neverSent) = (failure.Code, failure.Message, failure.InnerException, failure.NeverSent);
+        if (OnceErrors.RevisionIn(code, text) is { } revision)
+            return new AnswerLostException(code, text, revision, inner);
         if (mayHaveWritten && IsTemporary(failure))
             return new OutcomeUnknownException(code, text, inner);
         if (failure.IsDisposal || failure is ClientDisposedException)

@@ -29,13 +29,16 @@ internal sealed class EndpointPool
     {
         (_probes, _options, _log) = (probes, options, log);
         _all = _asked = endpoints;
+        Tickets = new WriteTickets(this, probes.Limit, options.Time);
         // Clients that start at the same time should not all begin with the first endpoint.
         _next = (uint)Random.Shared.Next(_asked.Length);
     }
 
     public int Count => _asked.Length;
 
-    /// <summary>True if calls go to the first endpoint that is ready. A new connection must then show a quorum, because a write cannot be repeated elsewhere.</summary>
+    public WriteTickets Tickets { get; }
+
+    /// <summary>True if calls go to the first endpoint that is ready. A new connection must then show a quorum, because not every write can be repeated elsewhere.</summary>
     public bool IsOrdered { get; init; }
 
     /// <summary>Keeps the endpoints up to date; null if they are not updated automatically.</summary>
@@ -79,7 +82,8 @@ internal sealed class EndpointPool
 
     /// <summary>Gets the next endpoint that can take a call; null if the call must wait. Starts probes of those that it passes over.</summary>
     /// <param name="since">When the call began to look. An endpoint that was heard since then stays good, however late the call gets a thread.</param>
-    public RoutedEndpoint? TryNext(long since)
+    /// <param name="except">Endpoints that are of no use to the call.</param>
+    public RoutedEndpoint? TryNext(long since, IReadOnlySet<RoutedEndpoint>? except = null)
     {
         RoutedEndpoint[] asked = _asked;
         uint start = IsOrdered ? 0 : Interlocked.Increment(ref _next);
@@ -88,6 +92,8 @@ internal sealed class EndpointPool
         for (uint i = 0; i < (uint)asked.Length; i++)
         {
             RoutedEndpoint candidate = asked[(start + i) % (uint)asked.Length];
+            if (except?.Contains(candidate) == true)
+                continue;
             bool isOpen = candidate.IsOpen && !IsForeign(candidate);
             if (isOpen && (asked.Length == 1 || (candidate.IsSound(since - QuietMillisecondsMax) && !IsUnidentified(candidate))))
                 return candidate;
@@ -128,11 +134,11 @@ internal sealed class EndpointPool
     }
 
     /// <summary>The time until the next probe may start; infinite if all endpoints are being probed.</summary>
-    public TimeSpan RestOfAll()
+    public TimeSpan RestOfAll(IReadOnlySet<RoutedEndpoint>? except = null)
     {
         if (IsOrdered)
             return s_headStart / 8;
-        if (_asked.Where(static one => !one.IsProbed).Min(static one => (long?)one.RestsUntil) is not { } soonest)
+        if (_asked.Where(one => !one.IsProbed && except?.Contains(one) != true).Min(static one => (long?)one.RestsUntil) is not { } soonest)
             return Timeout.InfiniteTimeSpan;
         long now = _options.Time.Milliseconds();
         return soonest <= now ? TimeSpan.Zero : TimeSpan.FromMilliseconds(soonest - now);

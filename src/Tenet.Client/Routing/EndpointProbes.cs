@@ -22,6 +22,9 @@ internal sealed class EndpointProbes(ServiceCheck service, TimeProvider time)
     /// <summary>Completes when the next probe has ended.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
+    /// <inheritdoc cref="ServiceCheck.Limit"/>
+    public TimeSpan Limit => service.Limit;
+
     public void WakeCallers() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     public void Stop()

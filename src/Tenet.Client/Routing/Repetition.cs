@@ -5,7 +5,7 @@ using Tenet.Protocol.Errors;
 namespace Tenet.Client.Routing;
 
 /// <summary>Decides whether a call gets another attempt, and when. Created only if a call fails or has to wait for an endpoint.</summary>
-internal sealed class Repetition(ClientInvoker invoker, string path, object? request, CallOptions options, long startedAt)
+internal sealed class Repetition(ClientInvoker invoker, string path, object? request, OnceWrite? write, CallOptions options, long startedAt)
 {
     private const int AttemptsMax = 100;
     private const double PauseMilliseconds = 25;
@@ -49,9 +49,11 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
                 throw TimedOut();
             }
 
-            if (pool.TryNext(since) is { } endpoint)
+            if (write is { IsHopeless: true })
+                GiveUpId(write);
+            if (pool.TryNext(since, write?.Spent) is { } endpoint)
                 return endpoint;
-            await changed.WaitAsync(Bounded(pool.RestOfAll()), invoker.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(Bounded(pool.RestOfAll(write?.Spent)), invoker.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -63,6 +65,16 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
     public Task AfterAsync(CallException failure, RoutedEndpoint endpoint, string? token, CancellationToken cancellation)
     {
         _lastEndpoint = endpoint.Channel.Endpoint;
+        if (write?.Id is not null && OnceErrors.ReasonIn(failure.Message) is { } reason)
+        {
+            failure = new CallException(failure.Code, reason);
+            if (write.IsOpen)
+                EndWithResult(write, failure, _lastEndpoint);
+        }
+
+        if (write?.StartsAnew(failure, endpoint) == true)
+            return Task.CompletedTask;
+        write?.Record(failure, endpoint);
         _mayHaveRun |= FailureKinds.MayHaveRun(failure);
         invoker.ThrowIfDisposed();
 
@@ -97,8 +109,29 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
 
         if (!MayRepeat(failure))
             ExceptionDispatchInfo.Throw(failure);
+
+        // A repeat may have to outlast an election.
+        if (write is { IsOpen: true })
+            return PauseAfterRefusalAsync(cancellation);
         int quorum = (invoker.Pool.Count / 2) + 1;
         return _attempts % quorum == 0 ? PauseAsync(PauseMilliseconds, cancellation) : Task.CompletedTask;
+    }
+
+    /// <summary>The write was refused when it was applied. That holds for all its attempts.</summary>
+    private void EndWithResult(OnceWrite refused, CallException refusal, string endpoint)
+    {
+        refused.Close();
+        _mayHaveRun = false;
+        invoker.Report(new FailedAttempt(path, endpoint, _attempts, refusal));
+        throw refusal;
+    }
+
+    /// <summary>No member can tell what became of the write. Calls for leases go on as they do at etcd.</summary>
+    private void GiveUpId(OnceWrite open)
+    {
+        if (!RepeatableMethods.Contains(path, request))
+            throw open.Doubt!;
+        open.Close();
     }
 
     private void RecordAt(RoutedEndpoint endpoint, CallException failure)
@@ -126,6 +159,8 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
 
     private bool MayRepeat(CallException failure)
     {
+        if (write is { IsOpen: true })
+            return OnceWrite.IsWorthRepeating(failure) && (options.Waits || _attempts < AttemptsMax);
         if (!RepeatableMethods.Contains(path, request))
             return false;
         if (options.Waits)

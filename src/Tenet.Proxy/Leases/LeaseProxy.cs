@@ -15,6 +15,8 @@ internal sealed class LeaseProxy(Upstream upstream, KeyPrefix prefix, LeaseRenew
 
     public IReadOnlyList<Method> Rows =>
     [
+        // Decoded, because the client repeats a grant by its lease ID.
+        MethodRows.Unary(LeaseMethods.LeaseGrant, (request, context) => upstream.CallAsync(LeaseMethods.LeaseGrant, request, Caller.Of(context), context.Cancellation)),
         MethodRows.Unary(LeaseMethods.LeaseRevoke, RevokeAsync),
         MethodRows.Unary(LeaseMethods.LeaseTimeToLive, TimeToLiveAsync),
         MethodRows.Duplex(LeaseMethods.LeaseKeepAlive, KeepAliveAsync),

@@ -12,7 +12,7 @@ using Tenet.Protocol.Health;
 
 namespace Tenet.Client.Tests.Servers;
 
-/// <summary>Answers calls as a test wants it, and health checks by itself.</summary>
+/// <summary>Answers calls as a test wants it, and health checks by itself. Like etcd, it lacks the writes with an ID, unless the test answers them.</summary>
 internal sealed class FakeServer : IAsyncDisposable
 {
     private readonly WebApplication _application;
@@ -24,7 +24,7 @@ internal sealed class FakeServer : IAsyncDisposable
 
     public int HealthChecks => Volatile.Read(ref _healthChecks);
 
-    public static async Task<FakeServer> StartAsync(Func<HttpContext, Task> answer, string? socketPath = null)
+    public static async Task<FakeServer> StartAsync(Func<HttpContext, Task> answer, string? socketPath = null, bool takesIds = false)
     {
         int port = Ports.Next();
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
@@ -38,7 +38,10 @@ internal sealed class FakeServer : IAsyncDisposable
         });
         WebApplication application = builder.Build();
         FakeServer server = new(application, socketPath is null ? $"127.0.0.1:{port}" : $"unix:{socketPath}");
-        application.Run(context => IsProbe(context) ? server.ProbedAsync(context) : answer(context));
+        application.Run(context =>
+            IsProbe(context) ? server.ProbedAsync(context)
+            : !takesIds && context.Request.Path.StartsWithSegments("/tenetpb.Once") ? RefuseAsync(context, new(StatusCode.Unimplemented, "unknown service tenetpb.Once"))
+            : answer(context));
         await application.StartAsync();
         return server;
     }

@@ -1,23 +1,33 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Framing;
 
 namespace Tenet.Client.Calls.Http2;
 
-/// <summary>The header blocks of requests to one endpoint. One is cached for each method until the timeout or the token changes.</summary>
+/// <summary>The header blocks of requests to one endpoint. One is cached for each method until the timeout, the token or the ticket changes.</summary>
 internal sealed class RequestHeads(Uri root)
 {
+    private static readonly byte[] s_id = Field(WriteMetadata.Id, new string('0', WriteId.Digits));
+    private static readonly byte[] s_repeat = Field(WriteId.Repeat.Key, WriteId.Repeat.Value);
+
     private readonly ConcurrentDictionary<string, Head> _heads = new(StringComparer.Ordinal);
 
-    public byte[] For(string path, TimeSpan? timeout, string? token, bool requiresLeader = false)
+    public byte[] For(string path, TimeSpan? timeout, string? token, bool requiresLeader = false, WriteId? write = null)
     {
-        if (!_heads.TryGetValue(path, out Head? head) || head.Timeout != timeout || head.Token != token)
-            _heads[path] = head = new Head(timeout, token, [.. Fields(path, timeout, token)]);
+        if (!_heads.TryGetValue(path, out Head? head) || head.Timeout != timeout || head.Token != token || head.Ticket != write?.Ticket)
+            _heads[path] = head = new Head(timeout, token, write?.Ticket, [.. Fields(path, timeout, token, write?.Ticket)]);
         byte[] block = requiresLeader ? head.WithLeader : head.Block;
+        if (write is not null)
+        {
+            block = write.IsRepeat ? [.. block, .. s_repeat, .. s_id] : [.. block, .. s_id];
+            write.Id.TryFormat(block.AsSpan(^WriteId.Digits), out _, WriteId.Format);
+        }
+
         return TraceContext.Current is { } trace ? [.. block, .. Field("traceparent", trace.Parent), .. trace.State is null ? [] : Field("tracestate", trace.State)] : block;
     }
 
-    private List<byte> Fields(string path, TimeSpan? timeout, string? token)
+    private List<byte> Fields(string path, TimeSpan? timeout, string? token, string? ticket)
     {
         string host = root.HostNameType == UriHostNameType.IPv6 ? $"[{root.IdnHost}]" : root.IdnHost;
         List<byte> block =
@@ -35,6 +45,8 @@ internal sealed class RequestHeads(Uri root)
             block.AddRange(Field("grpc-timeout", CallTimeout.Format(limit)));
         if (token is not null)
             block.AddRange(Field(CallMetadata.TokenName, token));
+        if (ticket is not null)
+            block.AddRange(Field(WriteMetadata.Ticket, ticket));
         return block;
     }
 
@@ -53,7 +65,7 @@ internal sealed class RequestHeads(Uri root)
         return [.. length, (byte)rest, .. bytes];
     }
 
-    private sealed record Head(TimeSpan? Timeout, string? Token, byte[] Block)
+    private sealed record Head(TimeSpan? Timeout, string? Token, string? Ticket, byte[] Block)
     {
         public byte[] WithLeader { get; } = [.. Block, .. Field(CallMetadata.RequireLeader.Key, CallMetadata.RequireLeader.Value)];
     }

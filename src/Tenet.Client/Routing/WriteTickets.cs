@@ -1,0 +1,159 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Tenet.Client.Calls;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Client.Routing;
+
+/// <summary>
+/// Keeps the newest ticket, which serves all users and members, and knows which endpoints take writes with an ID. Only writes make it ask, each with
+/// its own credentials.
+/// </summary>
+internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvider time)
+{
+    /// <summary>A write renews a ticket of this age in the background. Members forget old outcomes, so a fresh ticket gives the best chance.</summary>
+    public const long FreshMilliseconds = 1000;
+
+    /// <summary>A write waits for a new ticket rather than use one of this age. An endpoint that takes no IDs is asked again after this time.</summary>
+    public const long OldMilliseconds = 60_000;
+
+    private const int CharactersMax = 256;
+
+    private static readonly ClientMethod<TicketRequest, TicketResponse> s_method = ClientMethod.Of(Routes.Ticket);
+
+    private readonly ConcurrentDictionary<RoutedEndpoint, Source> _sources = new();
+    private Ticket? _newest;
+
+    /// <summary>Gets the ticket for a write at this endpoint, or null for etcd's method. False if the endpoint must be asked first.</summary>
+    public bool TryGet(RoutedEndpoint endpoint, CallOptions options, string? token, out string? ticket)
+    {
+        Source source = SourceOf(endpoint);
+        ticket = null;
+        long dueAt;
+
+        // A new connection may lead to another program, as after an upgrade.
+        if (source.Refusal is { } refusal && refusal.ConnectedAt == endpoint.Channel.ConnectedAt)
+            dueAt = refusal.Until;
+        else if (Usable(source) is { } usable)
+            (ticket, dueAt) = (usable.Text, usable.AskedAt + FreshMilliseconds);
+        else
+            return false;
+        if (time.Milliseconds() >= dueAt)
+            _ = Ask(source, options, token, out _);
+        return true;
+    }
+
+    /// <summary>Asks an endpoint before a write. Without a ticket, the failure says why; it is null too if the write cannot wait longer.</summary>
+    public async Task<(string? Ticket, CallException? Failure)> AskAsync(RoutedEndpoint endpoint, CallOptions options, string? token, CancellationToken cancellation)
+    {
+        // A write with little time keeps most of it.
+        TimeSpan patience = options.Timeout is { } left && left > TimeSpan.Zero && left < 2 * limit ? left / 4 : Timeout.InfiniteTimeSpan;
+        Source source = SourceOf(endpoint);
+        try
+        {
+            (string? Ticket, CallException? Failure) answer = await Ask(source, options, token, out bool isShared).WaitAsync(patience, time, cancellation).ConfigureAwait(false);
+
+            // A proxy's callers have different credentials.
+            if (isShared && answer.Failure is { } failure && FailureKinds.IsAboutUser(failure))
+                return await FetchAsync(source, options, token).WaitAsync(patience, time, cancellation).ConfigureAwait(false);
+            return answer;
+        }
+        catch (TimeoutException)
+        {
+            return default;
+        }
+    }
+
+    /// <summary>Forgets a ticket that a member has not accepted, unless it has been replaced already.</summary>
+    public void Drop(string ticket)
+    {
+        if (Volatile.Read(ref _newest) is { } newest && newest.Text == ticket)
+            Interlocked.CompareExchange(ref _newest, null, newest);
+    }
+
+    /// <summary>Lets an endpoint get etcd's methods, and asks it again after this time.</summary>
+    public void Avoid(RoutedEndpoint endpoint, long milliseconds) => SourceOf(endpoint).Refusal = new(time.Milliseconds() + milliseconds, endpoint.Channel.ConnectedAt);
+
+    private static bool IsWellFormed(string ticket) => ticket.Length is > 0 and <= CharactersMax && !ticket.AsSpan().ContainsAnyExceptInRange('!', '~');
+
+    private Source SourceOf(RoutedEndpoint endpoint) => _sources.GetOrAdd(endpoint, static endpoint => new Source(endpoint));
+
+    private Ticket? Usable(Source source)
+    {
+        if (!source.HasGiven || source.Refusal is not null || Volatile.Read(ref _newest) is not { } newest)
+            return null;
+        return newest.Epoch is { HasEnded: true } || time.Milliseconds() - newest.AskedAt >= OldMilliseconds ? null : newest;
+    }
+
+    /// <summary>An endpoint has one question at a time.</summary>
+    private Task<(string? Ticket, CallException? Failure)> Ask(Source source, CallOptions options, string? token, out bool isShared)
+    {
+        lock (source.Lock)
+        {
+            isShared = source.Question is { IsCompleted: false };
+            return isShared ? source.Question! : source.Question = Task.Run(() => FetchAsync(source, options, token));
+        }
+    }
+
+    private async Task<(string? Ticket, CallException? Failure)> FetchAsync(Source source, CallOptions options, string? token)
+    {
+        // It serves many writes, so it is no part of this one's trace.
+        Activity.Current = null;
+        CallOptions own = new() { Timeout = limit, Metadata = [.. options.Metadata.Where(static pair => pair.Key != CallMetadata.RequireLeader.Key)] };
+        (long askedAt, Epoch? epoch) = (time.Milliseconds(), pool.History?.Current);
+        try
+        {
+            string text = (await source.Endpoint.Channel.UnaryAsync(s_method, new TicketRequest(), own, token, CancellationToken.None).ConfigureAwait(false)).Ticket;
+            if (!IsWellFormed(text))
+            {
+                Avoid(source.Endpoint, text.Length == 0 ? FreshMilliseconds : OldMilliseconds);
+                return default;
+            }
+
+            // The answer of a member that was frozen must not replace a newer ticket.
+            if (Volatile.Read(ref _newest) is not { } newest || newest.AskedAt <= askedAt)
+                Volatile.Write(ref _newest, new Ticket(text, askedAt, epoch));
+            (source.HasGiven, source.Refusal) = (true, null);
+            return (text, null);
+        }
+        catch (CallException failure)
+        {
+            Record(source, failure);
+            return (null, failure);
+        }
+    }
+
+    private void Record(Source source, CallException failure)
+    {
+        if (FailureKinds.IsAboutUser(failure))
+            return;
+
+        // A member that is full or overloaded says RESOURCE_EXHAUSTED.
+        if (!FailureKinds.IsTemporary(failure) && failure.Code != StatusCode.ResourceExhausted)
+            Avoid(source.Endpoint, OldMilliseconds);
+        else if (Usable(source) is null)
+            Avoid(source.Endpoint, FreshMilliseconds);
+    }
+
+    private sealed record Ticket(string Text, long AskedAt, Epoch? Epoch);
+
+    private sealed record Refusal(long Until, long ConnectedAt);
+
+    private sealed class Source(RoutedEndpoint endpoint)
+    {
+        private volatile Refusal? _refusal;
+
+        public RoutedEndpoint Endpoint => endpoint;
+
+        public Lock Lock { get; } = new();
+
+        public bool HasGiven { get; set; }
+
+        /// <summary>Null if it has given a ticket since its last one.</summary>
+        public Refusal? Refusal { get => _refusal; set => _refusal = value; }
+
+        public Task<(string? Ticket, CallException? Failure)>? Question { get; set; }
+    }
+}
