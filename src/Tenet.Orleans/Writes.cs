@@ -14,7 +14,7 @@ internal static class Writes
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Repeats a write while members restart. The client does not repeat it, because it may have been executed; for these writes a repetition is harmless.
+    /// Repeats a write while members restart. The client gives up if it cannot learn the outcome, as at etcd; for these writes a repetition is harmless.
     /// </summary>
     public static async Task<T> RepeatedAsync<T>(this TenetClient client, Func<Task<T>> write)
     {
@@ -26,7 +26,7 @@ internal static class Writes
             {
                 return await write().ConfigureAwait(false);
             }
-            catch (CallException failure) when (failure.Code == StatusCode.Unavailable && client.TimeProvider.GetElapsedTime(since) < s_limit)
+            catch (CallException failure) when ((failure.Code == StatusCode.Unavailable || failure is OutcomeUnknownException) && client.TimeProvider.GetElapsedTime(since) < s_limit)
             {
                 mayBeApplied |= failure is OutcomeUnknownException;
                 await Task.Delay(s_pause, client.TimeProvider).ConfigureAwait(false);

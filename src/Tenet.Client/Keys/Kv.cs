@@ -10,7 +10,7 @@ namespace Tenet.Client;
 
 /// <summary>
 /// Reads, writes and deletes keys. The bytes of keys and values are not copied: do not change them until the call has completed. A write is
-/// not repeated if it may have been executed, for example because the connection broke: the call then throws <see cref="OutcomeUnknownException"/>.
+/// applied at most once. If its answer is lost, the client asks Tenet for it; if that fails, or at etcd, the call throws <see cref="OutcomeUnknownException"/>.
 /// </summary>
 public sealed class Kv
 {

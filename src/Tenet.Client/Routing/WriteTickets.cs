@@ -31,16 +31,17 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
     {
         Source source = SourceOf(endpoint);
         ticket = null;
+        long now = time.Milliseconds();
         long dueAt;
 
         // A new connection may lead to another program, as after an upgrade.
-        if (source.Refusal is { } refusal && refusal.ConnectedAt == endpoint.Channel.ConnectedAt)
+        if (source.Refusal is { } refusal && refusal.ConnectedAt == endpoint.Channel.ConnectedAt && now < refusal.Until + OldMilliseconds)
             dueAt = refusal.Until;
-        else if (Usable(source) is { } usable)
+        else if (Usable(source, now) is { } usable)
             (ticket, dueAt) = (usable.Text, usable.AskedAt + FreshMilliseconds);
         else
             return false;
-        if (time.Milliseconds() >= dueAt)
+        if (now >= dueAt)
             _ = Ask(source, options, token, out _);
         return true;
     }
@@ -80,11 +81,11 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
 
     private Source SourceOf(RoutedEndpoint endpoint) => _sources.GetOrAdd(endpoint, static endpoint => new Source(endpoint));
 
-    private Ticket? Usable(Source source)
+    private Ticket? Usable(Source source, long now)
     {
         if (!source.HasGiven || source.Refusal is not null || Volatile.Read(ref _newest) is not { } newest)
             return null;
-        return newest.Epoch is { HasEnded: true } || time.Milliseconds() - newest.AskedAt >= OldMilliseconds ? null : newest;
+        return newest.Epoch is { HasEnded: true } || now - newest.AskedAt >= OldMilliseconds ? null : newest;
     }
 
     /// <summary>An endpoint has one question at a time.</summary>
@@ -102,7 +103,7 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
         // It serves many writes, so it is no part of this one's trace.
         Activity.Current = null;
         CallOptions own = new() { Timeout = limit, Metadata = [.. options.Metadata.Where(static pair => pair.Key != CallMetadata.RequireLeader.Key)] };
-        (long askedAt, Epoch? epoch) = (time.Milliseconds(), pool.History?.Current);
+        (long askedAt, long connectedAt, Epoch? epoch) = (time.Milliseconds(), source.Endpoint.Channel.ConnectedAt, pool.History?.Current);
         try
         {
             string text = (await source.Endpoint.Channel.UnaryAsync(s_method, new TicketRequest(), own, token, CancellationToken.None).ConfigureAwait(false)).Ticket;
@@ -120,7 +121,9 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
         }
         catch (CallException failure)
         {
-            Record(source, failure);
+            // A broken connection says nothing about the next one.
+            if (source.Endpoint.Channel.ConnectedAt == connectedAt)
+                Record(source, failure);
             return (null, failure);
         }
     }
@@ -133,7 +136,7 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
         // A member that is full or overloaded says RESOURCE_EXHAUSTED.
         if (!FailureKinds.IsTemporary(failure) && failure.Code != StatusCode.ResourceExhausted)
             Avoid(source.Endpoint, OldMilliseconds);
-        else if (Usable(source) is null)
+        else if (Usable(source, time.Milliseconds()) is null)
             Avoid(source.Endpoint, FreshMilliseconds);
     }
 

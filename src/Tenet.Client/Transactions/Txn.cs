@@ -52,7 +52,7 @@ public sealed class Txn
     /// <inheritdoc cref="Else(ReadOnlySpan{Operation})"/>
     public Txn Else(params Operation[] operations) => Else(new ReadOnlySpan<Operation>(operations));
 
-    /// <summary>Executes the transaction. It is not repeated if it may have been executed.</summary>
+    /// <summary>Executes the transaction. It is applied at most once, also if the client has to ask again for its result.</summary>
     public async Task<TxnResult> CommitAsync(CancellationToken cancellation = default) =>
         TxnResult.From(await _invoker.UnaryAsync(KvMethods.Txn, Message, _options, cancellation).ConfigureAwait(false));
 }
