@@ -20,7 +20,7 @@ public sealed class RouteTableTests
     public void Only_these_routes_serve_every_user() => AssertRoutes(
         Routes.Others.Concat(Routes.Methods).Where(static route => route.Right == Right.User),
         """
-        Lease/LeaseGrant Cluster/MemberList Maintenance/Status Maintenance/Alarm History/RevisionAt History/TimesOf Status/Report
+        Lease/LeaseGrant Cluster/MemberList Maintenance/Status Maintenance/Alarm History/RevisionAt History/TimesOf Status/Report Once/Ticket Once/LeaseGrant
         /console/files/ /console/undo/ /console/verdict
         """);
 
@@ -30,7 +30,7 @@ public sealed class RouteTableTests
         """
         KV/Range KV/RangeStream KV/Put KV/DeleteRange KV/Txn Watch/Watch Lease/LeaseRevoke Lease/LeaseKeepAlive Lease/LeaseTimeToLive Lease/LeaseLeases
         Auth/UserGet Auth/RoleGet Lock/Lock Lock/Unlock Election/Campaign Election/Proclaim Election/Resign Election/Leader Election/Observe
-        History/ArchivedRange History/Changes Usage/Space
+        History/ArchivedRange History/Changes Usage/Space Once/Put Once/DeleteRange Once/Txn Once/LeaseRevoke
         """);
 
     [Fact]

@@ -59,7 +59,7 @@ public sealed class RouteWalkTests
 
         Assert.True(_served.Count == 0, string.Join('\n', _served));
         Assert.Contains("\"revision\":\"3\"", await JsonAsync(valid, client + "/v3/kv/range", """{"key":"aw=="}""", root));
-        string[] audited = onlyCertificates ? ["tls/clients", "tls/metrics", "tls/peers"] : [.. Guarded.Select(static route => route.Path), "/console/files/read"];
+        string[] audited = onlyCertificates ? ["tls/clients", "tls/metrics", "tls/peers"] : [.. Guarded.Select(static route => (((MethodRoute)route).StandsFor ?? route).Path), "/console/files/read"];
         await Eventually.TrueAsync("the audit log has the denials", () => !audited.Append("/v3/kv/put").Except(DeniedIn(doors.AuditLog)).Any());
     }
 

@@ -84,7 +84,12 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
         where TRequest : IMessage
         where TResponse : class
     {
-        (UInt128 id, WriteTicket ticket) = MetadataOf(context);
+        if (MetadataOf(context) is not var (id, ticket))
+        {
+            await requests.Access.RequireAsync(Right.User, context);
+            throw OnceErrors.BadMetadata.ToException();
+        }
+
         bool isRepeat = context.RequestHeader(WriteMetadata.Repeat) == "true";
 
         // A repeat finds an attempt that was committed before it, and so passes no admission that this attempt may have filled.
@@ -111,21 +116,22 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
         try
         {
             Answer<TResponse> answer = await rebuild(this, request, outcome, context);
-            (context.Account.Effect, context.Account.Revision) = (EffectOf(outcome), outcome.Revision);
+            (context.Account.Effect, context.Account.Revision) = (outcome.HasChanged ? CallEffect.Written : CallEffect.Executed, outcome.Revision);
             return answer;
         }
         catch (RefusalException refusal) when (WhyLost(refusal.Error) is { } why)
         {
-            throw new EtcdError(refusal.Error.Code, OnceErrors.LostAt(outcome.Revision, why)).After(EffectOf(outcome)).ToException();
+            string cause = OnceErrors.LostAt(outcome.Revision, why);
+            throw (outcome.HasChanged ? LimitErrors.WriteAnswerLost(cause) : LimitErrors.RequestAnswerLost(cause)).ToException();
         }
     }
 
     /// <exception cref="RefusalException">The write has no result here, or that is a refusal.</exception>
     private WriteOutcome ResultOf(WriteNote note, AuthIdentity who, bool isRepeat)
     {
+        requests.Access.Check(Right.User, who).ThrowIfRefused();
         if (outcomes.Find(note.Key) is not { Revision: > 0 } outcome)
             throw OnceErrors.CannotTell.ToException();
-        requests.Access.Check(Right.User, who).ThrowIfRefused();
         if (outcome.Fingerprint != note.Fingerprint)
             throw OnceErrors.IdInUse.ToException();
         if (outcome.Detail is EtcdError refusal)
@@ -135,19 +141,17 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
 
     private ResponseHeader HeaderOf(WriteOutcome outcome) => requests.Headers.Fill(new ResponseHeader { Revision = outcome.Revision });
 
-    private static CallEffect EffectOf(WriteOutcome outcome) => outcome.HasChanged ? CallEffect.Written : CallEffect.Executed;
-
     /// <returns>Null if another attempt may get the answer.</returns>
     private static string? WhyLost(EtcdError error) =>
         error == LimitErrors.RevisionLost ? "the history that it has read is compacted"
         : error == EtcdErrors.PermissionDenied ? "its user has lost the permission since"
         : null;
 
-    private static (UInt128 Id, WriteTicket Ticket) MetadataOf(CallContext context)
+    private static (UInt128 Id, WriteTicket Ticket)? MetadataOf(CallContext context)
     {
         UInt128 id = 0;
         bool hasId = context.RequestHeader(WriteMetadata.Id) is { Length: IdDigits } digits
             && UInt128.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out id);
-        return hasId && WriteTicket.Parse(context.RequestHeader(WriteMetadata.Ticket)) is { } ticket ? (id, ticket) : throw OnceErrors.BadMetadata.ToException();
+        return hasId && WriteTicket.Parse(context.RequestHeader(WriteMetadata.Ticket)) is { } ticket ? (id, ticket) : null;
     }
 }
