@@ -181,8 +181,26 @@ public sealed class WriteIdTests
         second.PutMany(second[0], 20);
         Assert.Equal(OnceErrors.CannotTell, Refusal(second, Put(second[0], Attempt(Ticket(first, first[0]), isRepeat: true))));
 
-        string ahead = "ffff." + Ticket(second, second[0]).Split('.')[1];
+        string ahead = "ffff." + Ticket(second, second[0]).Split('.', 2)[1];
         Assert.Equal(OnceErrors.CannotTell, Refusal(second, Put(second[0], Attempt(ahead))));
+    }
+
+    [Fact]
+    public void A_member_that_has_missed_the_marker_of_the_term_takes_the_tickets_of_the_others()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => options with { SnapshotCount = 40, SnapshotCatchUpEntries = 5 });
+        ClusterMemberUnderTest old = cluster.Leader;
+        ClusterMemberUnderTest behind = cluster.FollowerOf(old);
+        cluster.Network.Connects = (from, to) => from != behind.Id && to != behind.Id;
+        cluster.PutMany(old, 400);
+        Assert.Null(cluster.Run(old.Running.Engine.Requests.Leadership.MoveAsync(new(cluster.FollowerOf(old, 1).Id), CancellationToken.None)));
+        cluster.Network.Connects = static (_, _) => true;
+        cluster.Settle();
+        long revision = cluster.Put(old, "first", "of the term").Header.Revision;
+        cluster.Settle();
+
+        Assert.NotEqual(old.State.History.Markers[^1], behind.State.History.Markers[^1]);
+        Assert.Equal(revision + 1, cluster.Run(Put(behind, Attempt(Ticket(cluster, old), isRepeat: true))).Header.Revision);
     }
 
     [Fact]
@@ -249,12 +267,13 @@ public sealed class WriteIdTests
     }
 
     [Theory]
-    [InlineData("", "5.5")]
-    [InlineData("0123", "5.5")]
-    [InlineData("g00102030405060708090a0b0c0d0e0f", "5.5")]
+    [InlineData("", "5.5.5.5.5")]
+    [InlineData("0123", "5.5.5.5.5")]
+    [InlineData("g00102030405060708090a0b0c0d0e0f", "5.5.5.5.5")]
     [InlineData(Id, "")]
     [InlineData(Id, "5")]
-    [InlineData(Id, "5.x")]
+    [InlineData(Id, "5.5.5.5.x")]
+    [InlineData(Id, "5.5.5.5.5.5")]
     public void Bad_metadata_is_refused(string id, string ticket)
     {
         TestCluster cluster = TestCluster.Started(count: 1);

@@ -33,7 +33,7 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
         ulong applied = state.AppliedIndex;
         MemberId lead = state.Lead;
         bool takesIds = lead == 0 || state.IsLeader || peers.TakesBoundProposals(lead);
-        return new(new TicketResponse { Ticket = takesIds && state.History.Markers is [.., var newest] ? new WriteTicket(applied, newest.Hash).ToString() : "" });
+        return new(new TicketResponse { Ticket = takesIds && WriteTicket.At(applied, state.History) is { } ticket ? ticket.ToString() : "" });
     }
 
     public ValueTask<Answer<PutResponse>> Put(PutRequest request, CallContext context) => WriteAsync<PutRequest, PutResponse>(
