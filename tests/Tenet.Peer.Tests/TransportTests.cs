@@ -53,6 +53,19 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task A_leader_that_cannot_be_dialled_is_known_to_take_bound_proposals_with_its_first_message()
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1);
+        await using PeerNode two = await PeerNode.StartAsync(2);
+        one.Transport.Update(one.Member.Members = PeerNode.View((1, one.Url), (2, "http://127.0.0.1:1")));
+        two.Transport.Update(two.Member.Members = PeerNode.View((1, one.Url), (2, two.Url)));
+        Assert.False(one.Transport.Find(2)!.TakesBoundProposals);
+        two.Transport.Send([new Heartbeat(1, 2, 5, 0, default)]);
+        await Eventually.TrueAsync("it arrives", () => one.Member.Received.OfType<Heartbeat>().Any());
+        Assert.True(one.Transport.Find(2)!.TakesBoundProposals);
+    }
+
+    [Fact]
     public async Task A_fork_that_one_side_finds_on_open_streams_is_refused_by_both_until_the_histories_agree()
     {
         await using PeerNode one = await PeerNode.StartAsync(1);

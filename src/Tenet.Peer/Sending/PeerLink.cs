@@ -84,7 +84,7 @@ internal sealed class PeerLink : IAsyncDisposable
         set => _confirmsRenewals = value;
     }
 
-    /// <summary>True if the peer said on its last stream that it knows bound proposals.</summary>
+    /// <summary>True if the peer said on its last stream or post that it knows bound proposals.</summary>
     public bool TakesBoundProposals
     {
         get => _takesBoundProposals;

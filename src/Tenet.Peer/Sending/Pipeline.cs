@@ -77,6 +77,7 @@ internal sealed class Pipeline : IAsyncDisposable
             using HttpRequestMessage request = new(HttpMethod.Post, url + "/raft") { Content = new ByteArrayContent(bytes) };
             request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/protobuf");
             PeerHeaders.Introduce(request.Headers, _context.Local);
+            request.Headers.TryAddWithoutValidation(PeerHeaders.TakesBoundProposals, "true");
             using HttpResponseMessage response = await _context.Requests.SendAsync(request, timeout.Token);
             problem = await PeerAnswer.ProblemAsync(response, _context, _hexId, url, timeout.Token);
         }

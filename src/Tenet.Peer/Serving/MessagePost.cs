@@ -24,6 +24,10 @@ internal sealed class MessagePost(PeerTransport transport, PeerContext peers)
             return;
         Replies.Remember(http, transport);
 
+        // A member that cannot dial its leader, or has not yet, hears it only this way.
+        if (HexId.TryParse(http.Request.Headers[PeerHeaders.From], out ulong sender))
+            transport.Find(sender)?.TakesBoundProposals = http.Request.Headers[PeerHeaders.TakesBoundProposals] == "true";
+
         using BodyMemory.Share memory = transport.Bodies.Open();
         if (await ReadAsync(http, memory) is not { } body)
         {
