@@ -81,6 +81,22 @@ public sealed class WriteIdTests
         Assert.Equal(2, RevisionLater(cluster));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_is_cut_off_lets_a_write_with_an_ID_go_early(bool leads)
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest alone = leads ? cluster.Leader : cluster.FollowerOf(cluster.Leader);
+        string ticket = Ticket(cluster, alone);
+        cluster.Network.Connects = (from, to) => from != alone.Id && to != alone.Id;
+        Task<PutResponse> identified = Put(alone, Attempt(ticket));
+        Task<PutResponse> plain = alone.Running.Kv.Put(new PutRequest { Key = Key }, cluster.Call).AsTask();
+        cluster.RunFor(TestMember.Options.ElectionTimeout * 3.5);
+        Assert.Equal(EtcdErrors.TimeoutDueToConnectionLost, Assert.IsType<RefusalException>(identified.Exception?.InnerException).Error);
+        Assert.False(plain.IsCompleted);
+    }
+
     [Fact]
     public void A_new_leader_knows_the_IDs_that_it_has_not_applied_yet()
     {

@@ -13,17 +13,23 @@ internal sealed class RequestDeadlines(LocalMember member, EngineState state, IP
     private readonly List<PendingRequest> _overdue = [];
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.RequestTimeout);
     private readonly long _electionTime = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
+    private long _ledAt = member.Clock.GetTimestamp();
 
     /// <summary>Refuses requests that have timed out or were cancelled.</summary>
     public void RefuseOverdue(long now, RaftNode node, ConfState members)
     {
+        if (node.Lead != 0)
+            _ledAt = now;
         if (pending.Count == 0)
             return;
         long oldest = now - _timeout;
-        pending.FindOverdue(oldest, _overdue);
+
+        // A write with an ID can be repeated at a member that has a leader, so it does not wait here for longer than an election takes.
+        bool isCutOff = now - _ledAt > _electionTime / 2;
+        pending.FindOverdue(oldest, withIds: isCutOff, _overdue);
         foreach (PendingRequest request in _overdue)
         {
-            EtcdError error = request.StartedAt < oldest ? TimeoutOf(request, node, members) : EtcdErrors.RequestCanceled;
+            EtcdError error = request.StartedAt < oldest ? TimeoutOf(request, node, members) : EarlyEndOf(request);
             if (pending.Refuse(request.Id, error))
                 member.Metrics.ProposalsFailed.Increment();
         }
@@ -34,11 +40,13 @@ internal sealed class RequestDeadlines(LocalMember member, EngineState state, IP
     /// <summary>Refuses all requests, because the member stops.</summary>
     public void RefuseAll()
     {
-        pending.FindOverdue(long.MaxValue, _overdue);
+        pending.FindOverdue(long.MaxValue, withIds: true, _overdue);
         foreach (PendingRequest request in _overdue)
             pending.Refuse(request.Id, EtcdErrors.Stopped);
         _overdue.Clear();
     }
+
+    private static EtcdError EarlyEndOf(PendingRequest request) => request.Context is IdentifiedCall ? EtcdErrors.TimeoutDueToConnectionLost : EtcdErrors.RequestCanceled;
 
     private EtcdError TimeoutOf(PendingRequest request, RaftNode node, ConfState members)
     {

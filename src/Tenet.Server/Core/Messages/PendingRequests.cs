@@ -48,8 +48,8 @@ internal sealed class PendingRequests
         return true;
     }
 
-    /// <summary>All requests that started before a moment or whose caller has gone away, into <paramref name="found"/>. They stay registered.</summary>
-    public void FindOverdue(long startedBefore, List<PendingRequest> found)
+    /// <summary>All requests that started before a moment or whose caller has gone away, and if asked those with a write ID. They stay registered.</summary>
+    public void FindOverdue(long startedBefore, bool withIds, List<PendingRequest> found)
     {
         foreach (Shard shard in _shards)
         {
@@ -57,7 +57,7 @@ internal sealed class PendingRequests
             {
                 foreach (PendingRequest request in shard.ById.Values)
                 {
-                    if (request.StartedAt < startedBefore || request.Context is { Cancellation.IsCancellationRequested: true })
+                    if (request.StartedAt < startedBefore || request.Context is { Cancellation.IsCancellationRequested: true } || (withIds && request.Context is IdentifiedCall))
                         found.Add(request);
                 }
             }
