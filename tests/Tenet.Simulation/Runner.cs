@@ -22,7 +22,7 @@ internal static class Runner
                … --planted NAME                     with one of the planted bugs
                … --damage                           with damage to data in every run, not only in a third
                … --archive                          with an archive in every run
-               … --plain                            without features, gray faults, users, locks, large values or a small budget
+               … --plain                            without features, gray faults, users, locks, large values, write IDs or a small budget
                … --stories                          stories of an archive instead: rivals, restored clusters, last writes
                … --compare                          bad days instead, each with and without healing and fast failover
                … --plans                            installations instead: members that found, join and restore by a plan

@@ -75,6 +75,32 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_planted_bug_of_the_request_path_is_found(string name, ulong first, string symptom) =>
         RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan with { Features = null }), symptom);
 
+    /// <param name="name">The bug.</param>
+    /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
+    /// <param name="symptom">A part of the violation.</param>
+    /// <param name="members">The size of the cluster.</param>
+    /// <param name="fault">What the bug needs to do harm.</param>
+    [Theory]
+    [InlineData(nameof(ProposedAgainTooEarly), 1UL, "request", 3, nameof(FaultKind.SlowDisk))]
+    [InlineData(nameof(ProposedAgainAtNewTerm), 3UL, "request", 3, nameof(FaultKind.Kill))]
+    [InlineData(nameof(NeverProposedAgain), 3UL, "previous leader failure", 3, nameof(FaultKind.Kill))]
+    [InlineData(nameof(BoundProposalPassedOn), 2UL, "request", 3, nameof(FaultKind.LeaderTransfer))]
+    [InlineData(nameof(BoundProposalTakenTwice), 1UL, "request", 3, nameof(FaultKind.Duplicate))]
+    [InlineData(nameof(ReceiptsIgnored), 1UL, "still waits", 3, nameof(FaultKind.Drop))]
+    [InlineData(nameof(ShortReadWithoutMajority), 1UL, "does not see", 5, nameof(FaultKind.Partition))]
+    [InlineData(nameof(HorizonNotRaised), 1UL, "write", 3, null)]
+    [InlineData(nameof(HorizonRaisedEarly), 1UL, "cannot tell", 3, null)]
+    [Trait("Run", "Long")]
+    public void A_planted_bug_of_proposals_or_short_reads_is_found(string name, ulong first, string symptom, int members, string? fault) =>
+        RequireFound(name, first, (seed, plant) => Runner.Run(seed, planted: plant, change: plan => plan.Plain() with
+        {
+            Members = members,
+            Faults = fault is null ? [] : [Enum.Parse<FaultKind>(fault)],
+            Imports = [],
+            Archive = null,
+            Calls = CallPlan.Plain with { Readers = 3, ShareWithIds = 0.5, OutcomesMax = 4 },
+        }), symptom);
+
     [Fact]
     [Trait("Run", "Long")]
     public void A_member_that_is_ready_and_cannot_commit_is_found() =>

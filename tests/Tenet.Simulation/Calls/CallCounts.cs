@@ -39,10 +39,35 @@ internal enum CallEvent
     /// <summary>Those of them whose member was then served for long enough before a client's deadline. If one got lost, the run would fail.</summary>
     JudgedAcrossLeaders,
 
+    // Proposals that a follower has sent again: to the next leader, and to the same one after a receipt.
+    ProposedAgain,
+    ProposedAgainInTerm,
+
+    /// <summary>Reads of a follower that the leader has answered without a round of heartbeats.</summary>
+    ShortReads,
+
+    WritesWithId,
+
+    /// <summary>Attempts that reached a member after their client had given up on them.</summary>
+    LateAttempts,
+
+    // Answers to attempts that arrived after their write was applied.
+    RebuiltResults,
+    RebuiltRefusals,
+    LostResults,
+
+    /// <summary>Attempts whose member could not tell.</summary>
+    CannotTell,
+
     // Writes whose outcome a living member has left unknown, by cause. No range needs any.
     UnknownWithoutService,
     UnknownAfterSnapshot,
-    UnknownWithoutExcuse,
+    UnknownBesideOlder,
+
+    // Writes with an ID whose client has ended without a result: after a member could not tell, after one has refused a repeat, and otherwise.
+    UnknownWithIdForgotten,
+    UnknownWithIdRefused,
+    UnknownWithIdUnanswered,
 }
 
 /// <summary>How often the calls of some runs have met each situation.</summary>
@@ -61,6 +86,9 @@ internal sealed class CallCounts
 
     /// <summary>What has never happened, although there were enough runs. They prove nothing about it.</summary>
     public IReadOnlyList<CallEvent> Missing => Runs < RunsMin ? [] : [.. Events.Where(what => what < FirstUnknown && this[what] == 0)];
+
+    /// <summary>The unknown outcomes of all causes.</summary>
+    public long Unknown => _counts.Skip((int)FirstUnknown).Sum();
 
     public long this[CallEvent what] => _counts[(int)what];
 

@@ -20,6 +20,7 @@ internal sealed record CallHead(string Path, string? Token, Pace Pace)
         .SelectMany(static service => service.Methods)
         .Select(static method => (method.InputType.ClrType, Path: $"/{method.Service.FullName}/{method.Name}"))
         .Where(static method => method.Path != RangeStream)
+        .Append((ClrType: typeof(TicketRequest), Routes.Ticket.Path))
         .ToDictionary();
 
     /// <summary>The writes of keys and leases, each with the method that takes it with an ID.</summary>
@@ -27,7 +28,28 @@ internal sealed record CallHead(string Path, string? Token, Pace Pace)
         new MethodRoute[] { Routes.PutOnce, Routes.DeleteRangeOnce, Routes.TxnOnce, Routes.CompactOnce, Routes.LeaseGrantOnce, Routes.LeaseRevokeOnce }
             .ToDictionary(static once => once.StandsFor!.Path, static once => once.Path);
 
-    public bool IsWrite => OncePaths.ContainsKey(Path);
+    /// <summary>The metadata of a write with an ID.</summary>
+    public (string Id, string Ticket, bool IsRepeat)? Write { get; init; }
+
+    /// <summary>How long the call is held up on its way, as in a proxy.</summary>
+    public TimeSpan LateBy { get; init; }
+
+    /// <summary>True if the member does not learn that the client has given up.</summary>
+    public bool IsNeverCancelled { get; init; }
+
+    public bool IsWrite => Write is not null || OncePaths.ContainsKey(Path);
+
+    /// <summary>The method that takes this request with an ID; null if there is none.</summary>
+    public static string? OncePathOf(IMessage request) => OncePaths.GetValueOrDefault(PathOf(request));
+
+    public string? Header(string name) => name switch
+    {
+        "token" => Token,
+        WriteMetadata.Id => Write?.Id,
+        WriteMetadata.Ticket => Write?.Ticket,
+        WriteMetadata.Repeat when Write is { IsRepeat: true } => "true",
+        _ => null,
+    };
 
     /// <summary>The method that takes this request. For a range, the unary one.</summary>
     public static string PathOf(IMessage request) => Paths[request.GetType()];

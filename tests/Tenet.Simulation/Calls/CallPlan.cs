@@ -11,7 +11,7 @@ internal sealed record CallPlan
     /// <summary>Leaves a little beside the connections of all clients at one member.</summary>
     private const int BudgetBytesMin = 192 << 10;
 
-    /// <summary>A member's usual thresholds and an ample budget, with no users, locks or large values.</summary>
+    /// <summary>A member's usual thresholds and an ample budget, with no users, locks, large values, write IDs or older members.</summary>
     public static CallPlan Plain { get; } = new();
 
     public ReadLimits Limits { get; init; } = ReadLimits.Default;
@@ -28,6 +28,18 @@ internal sealed record CallPlan
 
     /// <summary>Clients that compete for a lock.</summary>
     public int Lockers { get; init; }
+
+    /// <summary>Clients that only read.</summary>
+    public int Readers { get; init; }
+
+    /// <summary>The share of the clients whose writes have an ID, 0 to 1.</summary>
+    public double ShareWithIds { get; init; }
+
+    /// <summary>The size of each member's table of outcomes; null for the usual one.</summary>
+    public int? OutcomesMax { get; init; }
+
+    /// <summary>One bit for each machine that neither sends nor takes bound proposals, as an earlier release.</summary>
+    public int OlderMachines { get; init; }
 
     public static CallPlan Draw(ulong seed)
     {
@@ -53,10 +65,15 @@ internal sealed record CallPlan
             HasUsers = random.Chance(0.5),
             BulkClients = random.Next(3),
             Lockers = random.Chance(0.5) ? 0 : random.Next(2, 4),
+            ShareWithIds = random.Next(5) switch { 0 => 0, 1 => 1, _ => 0.5 },
+            OutcomesMax = random.Chance(0.7) ? null : random.Logarithmic(2, 200),
+            OlderMachines = random.Chance(0.8) ? 0 : random.Next(1, 256),
+            Readers = random.Next(2),
         };
     }
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{(HasUsers ? "users" : "no users")}, {BulkClients} bulk clients, {Lockers} lockers, budget {BudgetBytes}, fragments {FragmentBytes ?? 0}, {Limits}");
+        $"{(HasUsers ? "users" : "no users")}, {BulkClients} bulk clients, {Lockers} lockers, {Readers} readers, {ShareWithIds} with IDs, outcomes {OutcomesMax ?? 0}, older machines {OlderMachines:b8}, "
+        + $"budget {BudgetBytes}, fragments {FragmentBytes ?? 0}, {Limits}");
 }

@@ -21,6 +21,12 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
     /// <summary>The status of a call that got none from its member. What became of its request is unknown.</summary>
     public static EtcdError Broken { get; } = new(StatusCode.Unavailable, "the connection broke");
 
+    /// <inheritdoc cref="CallHead.LateBy"/>
+    public TimeSpan LateBy { get; init; }
+
+    /// <inheritdoc cref="CallHead.IsNeverCancelled"/>
+    public bool IsNeverCancelled { get; init; }
+
     /// <summary>Connects to a member.</summary>
     /// <param name="target">The machine.</param>
     /// <param name="serve">Runs in the member's process. It begins the calls, and returns their status.</param>
@@ -72,7 +78,8 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
     public void Close()
     {
         _isOver = true;
-        There(() => _calls.ForEach(static call => call.Cancel()));
+        if (!IsNeverCancelled)
+            There(() => _calls.ForEach(static call => call.Cancel()));
     }
 
     private async Task ServeAsync(Func<Task<EtcdError?>> serve)
@@ -88,7 +95,7 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
         }
     }
 
-    private long NextThere() => _lastThere = Math.Max(_lastThere, world.Now + port.Delay());
+    private long NextThere() => _lastThere = Math.Max(_lastThere, world.Now + LateBy.Ticks + port.Delay());
 
     private void There(Action arrived) => world.At(NextThere(), () => _server?.RunOnPool(arrived));
 

@@ -31,10 +31,14 @@ internal sealed class ClientPort(World world, SeededRandom random, int number, C
     public long Delay() => TimeSpan.TicksPerMicrosecond * random.Next(20, 2000);
 
     /// <summary>Makes a call with one response.</summary>
-    public async Task<Outcome<T>> CallAsync<T>(SimMember target, IMessage request, TimeSpan timeout, Pace? pace = null, Action? arrived = null)
+    public Task<Outcome<T>> CallAsync<T>(SimMember target, IMessage request, TimeSpan timeout, Pace? pace = null, Action? arrived = null)
+        where T : class, IMessage, new() =>
+        CallAsync<T>(target, new CallHead(CallHead.PathOf(request), Token, pace ?? Pace.Prompt), request, timeout, arrived);
+
+    public async Task<Outcome<T>> CallAsync<T>(SimMember target, CallHead head, IMessage request, TimeSpan timeout, Action? arrived)
         where T : class, IMessage, new()
     {
-        Outcome<List<T>> outcome = await ExchangeAsync<T>(target, new CallHead(CallHead.PathOf(request), Token, pace ?? Pace.Prompt), request, timeout, arrived);
+        Outcome<List<T>> outcome = await ExchangeAsync<T>(target, head, request, timeout, arrived);
         if (outcome.IsRefused)
             return outcome.Error;
 
@@ -59,7 +63,7 @@ internal sealed class ClientPort(World world, SeededRandom random, int number, C
         where T : class, IMessage, new()
     {
         byte[] encoded = request.ToByteArray();
-        ClientLink link = new(world, this, ended);
+        ClientLink link = new(world, this, ended) { LateBy = head.LateBy, IsNeverCancelled = head.IsNeverCancelled };
         link.Open(target, () =>
         {
             arrived?.Invoke();

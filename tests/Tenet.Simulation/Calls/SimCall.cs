@@ -38,7 +38,7 @@ internal sealed class SimCall : CallContext, ICallOwner, IMethodVisitor<Task>
 
     internal override CallAccount Account { get; }
 
-    public override string? RequestHeader(string name) => name == "token" ? _head.Token : null;
+    public override string? RequestHeader(string name) => _head.Header(name);
 
     /// <summary>Runs the call from its first request to its end.</summary>
     /// <returns>Its status; null for OK.</returns>
@@ -52,7 +52,7 @@ internal sealed class SimCall : CallContext, ICallOwner, IMethodVisitor<Task>
         _connection.Server.World.Calls.Add(CallEvent.Shed, status == shed);
         _connection.Server.World.Calls.Add(CallEvent.CutOff, status == LimitErrors.RevisionLost);
         if (_head.IsWrite)
-            _connection.Server.Outcomes?.Ended(startedAt, status);
+            _connection.Server.Outcomes?.Ended(_head, startedAt, status);
 
         // A watch never ends with OK. Locks open one after another within one call, so it must clean up all the same.
         AccountChecker.HandlerEnded(_connection.Server, Account, isComplete: status is null || Method == CallHead.Watch);

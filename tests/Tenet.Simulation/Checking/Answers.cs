@@ -40,6 +40,9 @@ internal static class Answers
         _ => false,
     };
 
+    /// <summary>Whether a transaction needs no entry in the log.</summary>
+    public static bool OnlyReads(TxnRequest txn) => txn.Success.Concat(txn.Failure).All(static operation => operation.RequestRange is not null);
+
     /// <summary>A copy of the response without what a model cannot know: its headers.</summary>
     public static IMessage Comparable(IMessage request, IMessage response)
     {

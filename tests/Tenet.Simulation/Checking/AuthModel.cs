@@ -13,7 +13,7 @@ internal sealed record AuthModel
 {
     private const string Root = "root";
 
-    private bool IsOn { get; init; }
+    public bool IsOn { get; private init; }
 
     private ulong Revision { get; init; } = 1;
 

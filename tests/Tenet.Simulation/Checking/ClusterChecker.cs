@@ -99,6 +99,8 @@ internal sealed class ClusterChecker
     public void CheckHistory(bool canExpire = true)
     {
         Require(LinearizabilityChecker.Check(History.Operations, Reference.Keys));
+        foreach (WriteRecord write in History.Writes)
+            Require(WriteChecker.Check(write, Reference.Once.Find(write)));
         Require(LockChecker.Check(History.Locks, Reference.Keys));
         long[] compactions = [.. Reference.Compactions.Select(static compaction => compaction.Revision)];
         foreach (WatchRecord watch in History.Watches)

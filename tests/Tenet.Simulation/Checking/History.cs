@@ -17,6 +17,9 @@ internal sealed class History
     /// <summary>All locks that clients got.</summary>
     public List<LockGrant> Locks { get; } = [];
 
+    /// <summary>All writes with an ID. Each is also one of the <see cref="Operations"/>.</summary>
+    public List<WriteRecord> Writes { get; } = [];
+
     /// <summary>The next place in the order of invocations and answers.</summary>
     public long Next() => ++_order;
 

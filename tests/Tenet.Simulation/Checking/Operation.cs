@@ -5,7 +5,8 @@ namespace Tenet.Simulation.Checking;
 
 /// <summary>
 /// One call of a client, from invocation to answer. Request and response are the messages of etcd's own API: Range, Put, DeleteRange, Txn,
-/// Compaction, LeaseGrant, LeaseRevoke, LeaseKeepAlive. A client that calls again after an unknown outcome has made two operations.
+/// Compaction, LeaseGrant, LeaseRevoke, LeaseKeepAlive. A client that calls again after an unknown outcome has made two operations,
+/// unless its write has an ID.
 /// </summary>
 internal sealed class Operation
 {
@@ -57,8 +58,13 @@ internal sealed class Operation
     /// <summary>The call ended with an error: without effect, if the error says so, else with nothing known.</summary>
     public void Fail(EtcdError error, long completed, TimeSpan completedAt = default)
     {
-        if (!Refusals.RuleOutEffect(error))
-            return;
+        if (Refusals.RuleOutEffect(error))
+            Refuse(error, completed, completedAt);
+    }
+
+    /// <summary>The call ended without effect.</summary>
+    public void Refuse(EtcdError error, long completed, TimeSpan completedAt)
+    {
         Refusal = error;
         Outcome = OperationOutcome.Refused;
         Completed = completed;

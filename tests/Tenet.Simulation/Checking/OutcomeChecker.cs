@@ -7,8 +7,8 @@ using Tenet.Simulation.Worlds;
 namespace Tenet.Simulation.Checking;
 
 /// <summary>
-/// Counts the writes whose outcome one process leaves unknown. Only a snapshot excuses one that still waits when its member has been served for long
-/// enough (<see cref="Service"/>), or that is given up before its time is over.
+/// Follows the writes of one process, and counts those whose outcome it leaves unknown. None may still wait when its member has been served for long
+/// enough (<see cref="Service"/>), and none may be given up before its time is over. Only a snapshot or an older member excuses either.
 /// </summary>
 internal sealed class OutcomeChecker(SimProcess process)
 {
@@ -18,12 +18,13 @@ internal sealed class OutcomeChecker(SimProcess process)
     private readonly Service _service = new(process);
     private readonly List<PendingRequest> _pending = [];
 
-    /// <summary>When the writes began that were under way at a change of leader, until it is known whether they are judged.</summary>
+    /// <summary>When the proposals began that were under way at a change of leader, until it is known whether they are judged.</summary>
     private readonly Dictionary<ulong, long> _across = [];
 
     private ulong _leaderTerm;
     private long _nextLookAt;
     private long _snapshotAt = long.MinValue;
+    private long _besideOlderAt = long.MinValue;
 
     /// <summary>The last time at which the process was served for long enough, and when that service began.</summary>
     private (long Since, long Until) _served;
@@ -36,11 +37,14 @@ internal sealed class OutcomeChecker(SimProcess process)
 
     public void InstallsSnapshot() => _snapshotAt = Now;
 
+    /// <summary>True if its proposals may have been plain ones since this timestamp.</summary>
+    public bool WasBesideOlderSince(long moment) => _besideOlderAt >= moment;
+
     public void AfterConsensusTurn()
     {
         long now = Now;
         _service.Look(now);
-        NoteLeader();
+        NoteLeader(now);
         if (now - _service.Enough < _service.Since)
             return;
         _served = (_service.Since, now);
@@ -50,25 +54,37 @@ internal sealed class OutcomeChecker(SimProcess process)
         foreach (long startedAt in _across.Values)
             Counts.Add(CallEvent.JudgedAcrossLeaders, now < startedAt + DeadlineTicks && ExcuseSince(startedAt) is null);
         _across.Clear();
+        if (Waiting(now - _service.Enough).Find(request => ExcuseSince(request.StartedAt) is null) is { } stuck)
+            Fail($"still waits for request {stuck.Id:x} after {Seconds(now - stuck.StartedAt)}, and has been served for {Seconds(now - _service.Since)}");
     }
 
     /// <summary>The call of a write has ended in the process; the status is null for OK.</summary>
-    public void Ended(long startedAt, EtcdError? status)
+    public void Ended(CallHead call, long startedAt, EtcdError? status)
     {
         bool isTimeout = status == EtcdErrors.Timeout || status == EtcdErrors.TimeoutDueToLeaderFail || status == EtcdErrors.TimeoutDueToConnectionLost
             || status == EtcdErrors.ContextDeadlineExceeded;
         if (!isTimeout && status != EtcdErrors.RequestCanceled)
             return;
+        CallEvent? excuse = ExcuseSince(startedAt);
         bool isEarly = isTimeout && Now - startedAt < process.Machine.Options.RequestTimeout.Ticks;
-        bool wasServed = _served.Until - Math.Max(_served.Since, startedAt) > _service.Enough;
-        Counts.Add(ExcuseSince(startedAt) ?? (isEarly || wasServed ? CallEvent.UnknownWithoutExcuse : CallEvent.UnknownWithoutService));
+        long served = _served.Until - Math.Max(_served.Since, startedAt);
+        if (excuse is null && (isEarly || served > _service.Enough))
+            Fail($"ends {call.Path} after {Seconds(Now - startedAt)}, of which it was served for {Seconds(Math.Max(served, 0))}: {status!.Message}");
+        Counts.Add(excuse ?? CallEvent.UnknownWithoutService, call.Write is null);
     }
 
-    private CallEvent? ExcuseSince(long startedAt) => _snapshotAt >= startedAt ? CallEvent.UnknownAfterSnapshot : null;
+    private static string Seconds(long ticks) => $"{TimeSpan.FromTicks(ticks).TotalSeconds:F2} s";
 
-    private void NoteLeader()
+    private CallEvent? ExcuseSince(long startedAt) => _snapshotAt >= startedAt ? CallEvent.UnknownAfterSnapshot : WasBesideOlderSince(startedAt) ? CallEvent.UnknownBesideOlder : null;
+
+    private void NoteLeader(long now)
     {
-        if (Engine.Node.Lead == 0 || Engine.Node.Term == _leaderTerm)
+        ulong lead = Engine.Node.Lead;
+        if (lead == 0)
+            return;
+        if (process.World.Plan.Calls.OlderMachines != 0 && (process.Machine.IsOlder || process.World.Members.Any(machine => machine.IsOlder && machine.MemberId == lead)))
+            _besideOlderAt = now;
+        if (Engine.Node.Term == _leaderTerm)
             return;
         _leaderTerm = Engine.Node.Term;
         foreach (PendingRequest request in Waiting(long.MaxValue).Where(request => request.ProposedInTerm != 0 && request.ProposedInTerm < _leaderTerm))
@@ -83,4 +99,6 @@ internal sealed class OutcomeChecker(SimProcess process)
         _pending.RemoveAll(static request => request.Change is not null || request.Context is { Cancellation.IsCancellationRequested: true });
         return _pending;
     }
+
+    private void Fail(string message) => process.World.Fail(new Violation(CheckerNames.KnownOutcomes, $"{process.Machine.Name} {message}"));
 }

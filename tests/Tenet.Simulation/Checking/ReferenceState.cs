@@ -52,64 +52,79 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
         if (entry.Index != Index + 1)
             return;
         if (entry.Type == EntryType.Normal && !entry.Data.IsEmpty)
-            Apply(InternalRaftRequest.Parser.ParseFrom(entry.Data.Span), entry.Index);
+            ApplyRequest(entry);
         else if (entry.Type == EntryType.ConfChange)
             Once.AddRequest(RaftCodec.ReadConfChange(entry.Data).Id ?? 0, entry.Index);
         _revisions.Add(Keys.Revision);
         _logBytes.Add(_logBytes[^1] + entry.Data.Length);
     }
 
-    private void Apply(InternalRaftRequest request, ulong index)
+    private void ApplyRequest(in Entry entry)
     {
-        Once.AddRequest(IdOf(request), index);
-        if (IsRefusedByAlarm(request))
-            return;
+        InternalRaftRequest request = InternalRaftRequest.Parser.ParseFrom(entry.Data.Span);
+        ulong id = IdOf(request);
+        Once.AddRequest(id, entry.Index);
+        bool isRefused = IsRefusedByAlarm(request) || !TryApply(request, entry.Index);
+        Once.AddWrite(entry, request, new AppliedWrite(entry.Index, id, Keys.Revision, isRefused));
+    }
+
+    /// <returns>False if a write of keys or leases is refused.</returns>
+    private bool TryApply(InternalRaftRequest request, ulong index)
+    {
         request.Put?.Value = Keys.Intern(request.Put.Value);
-        if (request.Put is { } put)
-            Write(request.Header, put);
-        else if (request.DeleteRange is { } delete)
-            Write(request.Header, delete);
-        else if (request.Txn is { } txn)
-            Write(request.Header, txn);
-        else if (request.LeaseGrant is { } grant)
-            Grant(grant, index);
-        else if (request.LeaseRevoke is { } revoke)
-            Revoke(request.Header, revoke.ID, index);
-        else if (request.Compaction is { } compaction && compaction.Revision > CompactRevision && compaction.Revision <= Keys.Revision)
-            Compactions.Add((index, compaction.Revision));
-        else if (request.Alarm is { } alarm)
+        if ((request.Put ?? request.DeleteRange ?? (IMessage?)request.Txn) is { } write)
+            return TryWrite(request.Header, write);
+        if (request.LeaseGrant is { } grant)
+            return TryGrant(grant, index);
+        if (request.LeaseRevoke is { } revoke)
+            return TryRevoke(request.Header, revoke.ID, index);
+        if (request.Compaction is { } compaction)
+            return TryCompact(compaction.Revision, index);
+        if (request.Alarm is { } alarm)
             Raise(alarm);
         else if (Auth.After(request) is var next && !ReferenceEquals(next, Auth))
             _auth.Add((index, next));
+        return true;
     }
 
-    private void Write(RequestHeader header, IMessage request)
+    private bool TryWrite(RequestHeader header, IMessage request)
     {
         if (!Auth.Applies(header, request))
-            return;
+            return false;
         Execution execution = ModelExecution.Run(Keys, request, Keys.Revision, _alive.ContainsKey, CompactRevision);
         if (execution.Changes.Count > 0)
             Keys.Append(execution.Changes);
+        return execution.Refusal is null;
     }
 
-    private void Grant(LeaseGrantRequest request, ulong index)
+    private bool TryCompact(long revision, ulong index)
+    {
+        if (revision <= CompactRevision || revision > Keys.Revision)
+            return false;
+        Compactions.Add((index, revision));
+        return true;
+    }
+
+    private bool TryGrant(LeaseGrantRequest request, ulong index)
     {
         if (request.ID == 0 || request.TTL > 9_000_000_000 || _alive.ContainsKey(request.ID))
-            return;
+            return false;
         LeaseLife life = new(request.ID, request.TTL, index, now());
         _alive.Add(request.ID, life);
         Leases.Add(life);
+        return true;
     }
 
-    private void Revoke(RequestHeader header, long id, ulong index)
+    private bool TryRevoke(RequestHeader header, long id, ulong index)
     {
         ByteString[] keys = [.. Keys.Keys.Where(key => Keys.Find(key, Keys.Revision)?.Lease == id)];
         if (!Auth.Revokes(header, keys) || !_alive.Remove(id, out LeaseLife? life))
-            return;
+            return false;
         life.EndedIndex = index;
         life.EndedAt = now();
         if (keys.Length > 0)
             Keys.Append([.. keys.Select(key => new Event { Type = Event.Types.EventType.Delete, Kv = new KeyValue { Key = key, ModRevision = Keys.Revision + 1 } })]);
+        return true;
     }
 
     private void Raise(AlarmRequest request)

@@ -40,7 +40,7 @@ internal sealed class Service
     {
         RaftNode own = _process.Member!.Engine.Node;
         SimMember? leader = _world.Leader();
-        bool isServed = own.Term == _term && leader is not null && Follows(_process.Machine, leader) && Works(leader) && KeepsUp(leader, now);
+        bool isServed = own.Term == _term && !_process.IsStarved && leader is not null && Follows(_process.Machine, leader) && Works(leader) && KeepsUp(leader, now);
         Since = isServed ? Math.Min(Since, now) : long.MaxValue;
         (_term, _lookedAt) = (own.Term, _world.Now);
     }

@@ -57,11 +57,18 @@ internal sealed class FeatureChecker(World world)
 
     private void CheckAuditLogs()
     {
+        // Each call has a line, so a put with an ID may have one for each attempt.
+        int[] repeats = new int[Reference.Keys.Revision + 1];
+        foreach (WriteRecord write in world.History.Writes)
+            repeats[Reference.Once.Find(write)?.Revision ?? 0] += write.Request is PutRequest ? Math.Max(write.Attempts.Count - 1, 0) : 0;
         Dictionary<long, string?> keys = [];
         foreach (byte[] bytes in _linesOfPuts)
         {
             using JsonDocument line = JsonDocument.Parse(bytes);
-            keys.Add(line.RootElement.GetProperty("revision").GetInt64(), line.RootElement.GetProperty("key").GetString());
+            long revision = line.RootElement.GetProperty("revision").GetInt64();
+            string? key = line.RootElement.GetProperty("key").GetString();
+            if (!keys.TryAdd(revision, key) && (keys[revision] != key || --repeats[revision] < 0))
+                throw Broken($"the audit logs have more lines for revision {revision} than it had calls");
         }
 
         foreach (Operation operation in world.History.Operations)

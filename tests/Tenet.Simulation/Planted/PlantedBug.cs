@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.Protocol.Calls;
+using Tenet.Raft;
 using Tenet.Server;
 using Tenet.Server.Loops;
 
@@ -26,6 +27,12 @@ internal abstract class PlantedBug
     public virtual void AfterTurn(Member member, ITurn turn)
     {
     }
+
+    /// <summary>Changes a message that the member sends.</summary>
+    public virtual Message Sends(Message message) => message;
+
+    /// <summary>Changes a message that has arrived for the member.</summary>
+    public virtual Message Receives(Message message) => message;
 
     /// <summary>A large answer is measured, and its first piece is about to be encoded.</summary>
     public virtual void BeforeSending(AnswerCursor cursor)

@@ -11,7 +11,7 @@ namespace Tenet.Simulation.Workload;
 /// A client with large values. It asks for many at once, in every way that gives a large answer, and reads slowly. Now and then it opens so many calls
 /// that a small budget runs short.
 /// </summary>
-internal sealed class BulkClient(World world, ClientPort port, SeededRandom random)
+internal sealed class BulkClient(World world, ClientPort port, SeededRandom random, bool usesIds = false)
 {
     private const int Keys = 24;
     private const int ValueBytesMax = 2_000;
@@ -22,7 +22,7 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
 
     private static readonly Pace Hoarding = new(16_384, 1, TimeSpan.FromSeconds(3));
 
-    private readonly Session _session = new(world, port, random, TimeSpan.FromSeconds(10));
+    private readonly Session _session = new(world, port, random, TimeSpan.FromSeconds(10), usesIds);
     private int _values;
 
     /// <summary>The range of the large values.</summary>

@@ -11,12 +11,12 @@ namespace Tenet.Simulation.Workload;
 /// One client: call after call, at its member as long as that answers, else at another. Values are unique in the world, so that every read says
 /// which write it saw.
 /// </summary>
-internal sealed class Client(World world, ClientPort port, SeededRandom random)
+internal sealed class Client(World world, ClientPort port, SeededRandom random, bool usesIds = false)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     private readonly List<long> _leases = [];
-    private readonly Session _session = new(world, port, random, MaxWait);
+    private readonly Session _session = new(world, port, random, MaxWait, usesIds);
     private int _values;
     private int _granted;
 

@@ -18,6 +18,7 @@ internal sealed class ClientLoad
     private readonly Client _auditor;
     private readonly List<Watcher> _watchers = [];
     private readonly List<Client> _witnesses = [];
+    private readonly Dictionary<string, UInt128> _writeIds = [];
     private readonly Import _import;
     private readonly Session _compactor;
     private readonly BulkClient _snapshotReader;
@@ -28,10 +29,13 @@ internal sealed class ClientLoad
         _world = world;
         _random = random;
         CallPlan calls = world.Plan.Calls;
+        bool UsesIds() => calls.ShareWithIds > 0 && world.Plan.WithChecks && random.Chance(calls.ShareWithIds);
         for (int i = 0; i < world.Plan.Clients; i++)
-            _clients.Add(new Client(world, NewPort(Administrator.UserOf(i)), random.Fork()).RunAsync);
+            _clients.Add(new Client(world, NewPort(Administrator.UserOf(i)), random.Fork(), UsesIds()).RunAsync);
         for (int i = 0; i < calls.BulkClients; i++)
-            _clients.Add(new BulkClient(world, NewPort(Administrator.UserOf(i)), random.Fork()).RunAsync);
+            _clients.Add(new BulkClient(world, NewPort(Administrator.UserOf(i)), random.Fork(), UsesIds()).RunAsync);
+        for (int i = 0; i < calls.Readers; i++)
+            _clients.Add(new Reader(world, NewPort(Credentials.RootCertificate), random.Fork()).RunAsync);
         for (int i = 0; i < calls.Lockers; i++)
             _clients.Add(new Locker(world, NewPort(Administrator.UserOf(i)), random.Fork()).RunAsync);
         for (int i = 0; i < world.Plan.Watchers + calls.BulkClients; i++)
@@ -141,6 +145,9 @@ internal sealed class ClientLoad
                 throw new SimulationFailedException("a client failed", task.Exception!.InnerException);
         }
     }
+
+    /// <summary>Each user counts from 1, so that the same IDs of several users are under way together.</summary>
+    public UInt128 NextWriteId(string user) => _writeIds[user] = _writeIds.GetValueOrDefault(user) + 1;
 
     public ClientPort NewPort(Credentials credentials)
     {

@@ -10,8 +10,9 @@ using Tenet.State.Mvcc;
 namespace Tenet.Simulation.Workload;
 
 /// <summary>A client's calls as the checkers get them. It stays at its member as long as that answers. A call without an answer gives null.</summary>
-internal sealed class Session(World world, ClientPort port, SeededRandom random, TimeSpan timeout)
+internal sealed class Session(World world, ClientPort port, SeededRandom random, TimeSpan timeout, bool usesIds = false)
 {
+    private readonly Repeater? _repeater = usesIds ? new(world, port, random, timeout) : null;
     private readonly string _name = $"c{port.Number}";
 
     public SimMember Target { get; set; } = world.Members[port.Number % world.Plan.Members];
@@ -21,10 +22,35 @@ internal sealed class Session(World world, ClientPort port, SeededRandom random,
 
     public Task<T?> CallAsync<T>(IMessage request, Pace? pace = null)
         where T : class, IMessage, new() =>
-        RecordAsync(request, (target, arrived) => port.CallAsync<T>(target, request, timeout, pace, arrived));
+        _repeater is not null && CallHead.OncePathOf(request) is not null ? WriteOnceAsync<T>(_repeater, request, pace) : CallPlainlyAsync<T>(request, pace);
 
     /// <summary>Calls RangeStream, whose chunks must add up to the answer of Range.</summary>
     public Task<RangeResponse?> StreamAsync(RangeRequest request, Pace pace) => RecordAsync(request, (target, arrived) => port.StreamAsync(target, request, timeout, pace, arrived));
+
+    private Task<T?> CallPlainlyAsync<T>(IMessage request, Pace? pace)
+        where T : class, IMessage, new() =>
+        RecordAsync(request, (target, arrived) => port.CallAsync<T>(target, request, timeout, pace, arrived));
+
+    /// <summary>All attempts are one operation, from the start of the first to the result.</summary>
+    private async Task<T?> WriteOnceAsync<T>(Repeater repeater, IMessage request, Pace? pace)
+        where T : class, IMessage, new()
+    {
+        if (port.NeedsLogin || await repeater.TicketAsync(Target) is not { } ticket)
+            return await CallPlainlyAsync<T>(request, pace);
+        Operation operation = world.History.Invoke(request, port.Number, Target.MemberId, 0, world.Time);
+        world.Trace.Add(world.Now, TraceKind.Client, _name, Target.Index, operation.Invoked, request);
+        Attempt? last = await repeater.WriteAsync<T>(Target, request, ticket, pace ?? Pace.Prompt);
+        if (last is not { IsRepeat: false })
+            Target = world.PickForClient(random);
+        if (last?.Refusal is { } refusal)
+            operation.Refuse(refusal, world.History.Next(), world.Time);
+        if (last?.Response is not T response)
+            return null;
+        (operation.Member, operation.Life) = (last.Member, last.Life);
+        operation.Answer(response, world.History.Next(), world.Time);
+        world.Answered(response);
+        return response;
+    }
 
     private async Task<T?> RecordAsync<T>(IMessage request, Func<SimMember, Action, Task<Outcome<T>>> send)
         where T : class, IMessage

@@ -41,6 +41,9 @@ internal sealed class SimMember
 
     public SimClock Clock { get; }
 
+    /// <summary>True if it neither sends nor takes bound proposals, as an earlier release.</summary>
+    public bool IsOlder => (_world.Plan.Calls.OlderMachines >> Index & 1) != 0;
+
     public SimDisks Disks { get; private set; }
 
     /// <summary>The disk with the data directory.</summary>

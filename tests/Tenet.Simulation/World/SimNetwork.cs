@@ -178,6 +178,7 @@ internal sealed class SimNetwork
         }
 
         _world.Checker?.Sent(message);
+        from.Messages.Sent(message);
         HandOvers += message is TimeoutNow ? 1 : 0;
         byte[] bytes = RaftCodec.ToBytes(message);
         _world.Trace.Add(_world.Now, TraceKind.Sent, from.Machine.Name, bytes.Length, to.Index + 1, message);
@@ -202,8 +203,8 @@ internal sealed class SimNetwork
 
         Deliver(from, to, link, bytes);
 
-        // A real transport sends nothing twice. Raft bears with it, but a proposal that comes twice is two proposals.
-        if (Chance(Quality.Duplicate) && message is not Proposal)
+        // A real transport sends nothing twice. Raft bears with it, but a plain proposal that comes twice is two proposals.
+        if (Chance(Quality.Duplicate) && message is not Proposal { Number: 0 })
             Deliver(from, to, link, bytes);
     }
 
@@ -289,7 +290,10 @@ internal sealed class SimNetwork
             if (message.To != local.MemberId && from.Transport.Local!.Members.WasRemoved(local.MemberId) && _world.Plan.HasDamage)
                 local.ReportRemoved();
             process.Transport.Meet(from.Transport.Local!.MemberId, from.Machine.PeerUrl);
-            string? refusal = local.Receive(message);
+            if (to.IsOlder && message is Proposal { Number: not 0 })
+                return;
+            process.Messages.Received(message);
+            string? refusal = local.Receive(process.Planted?.Receives(message) ?? message);
             _world.Trace.Add(_world.Now, refusal is null ? TraceKind.Received : TraceKind.Dropped, to.Name, (long)message.From, (int)message.Type, message);
         });
     }

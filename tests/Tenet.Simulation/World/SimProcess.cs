@@ -47,7 +47,7 @@ internal sealed class SimProcess
     public Member? Member { get; private set; }
 
     /// <summary>The member's method table, by path.</summary>
-    public IReadOnlyDictionary<string, Method> Methods => field ??= ServiceMethods.Of(Member!).ToDictionary(static row => row.Path);
+    public IReadOnlyDictionary<string, Method> Methods => field ??= ServiceMethods.All(Member!).ToDictionary(static row => row.Path);
 
     /// <summary>The accounts of the member's callers.</summary>
     public UsageLedger Usage => Member!.Engine.Usage;
@@ -71,6 +71,10 @@ internal sealed class SimProcess
 
     /// <summary>Null in a world without checks.</summary>
     public Checking.OutcomeChecker? Outcomes => World.Checker is null ? null : field ??= new(this);
+
+    public Checking.RecallChecker Recall => field ??= new(this);
+
+    public MessageCounter Messages => field ??= new(this);
 
     public LimitChecker Limits => field ??= new(this);
 
@@ -213,6 +217,7 @@ internal sealed class SimProcess
             if (IsOver)
                 return;
             Member = member;
+            Recall.Skips(member.Engine.Data.Backend.ConsistentIndex);
             int number = 0;
             Slots = [.. member.Turns.Select(turn => new TurnSlot(this, turn, number++))];
             Threads = new HeldThreads(this);

@@ -84,7 +84,8 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
             // With real threads, a call that the receiver forwards can arrive before the sender's turn ends.
             if (message is AppendEntries append && append.Commit > process.Member?.Engine.State.CommittedIndex)
                 throw new SimulationFailedException($"{process.Machine.Name} tells a follower of commit {append.Commit} before its own calls can see it");
-            Network.Send(process, Find(message.To), message);
+            Message sent = process.Planted?.Sends(message) ?? message;
+            Network.Send(process, Find(sent.To), sent);
         }
     }
 
@@ -113,6 +114,8 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
     bool IPeerTransport.IsDialledBy(ulong memberId) => Find(memberId) is { Member: not null } target && Network.HasDialled(target, process.Machine) && !Network.IsCut(target, process.Machine);
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => true;
+
+    bool IPeerTransport.TakesBoundProposals(ulong memberId) => !process.Machine.IsOlder && Find(memberId) is { IsOlder: false };
 
     public bool Dials(SimMember machine) => _urls.ContainsValue(machine.PeerUrl);
 

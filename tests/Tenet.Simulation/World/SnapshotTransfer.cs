@@ -89,6 +89,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         if (_ended)
             return;
         _world.Trace.Add(_world.Now, TraceKind.Snapshot, to.Name, (long)snapshot.Message.Snapshot.Index, 0, "is there");
+        _target!.Recall.Skips(snapshot.Message.Snapshot.Index);
         _incoming.Dispose();
         _incoming = null;
         End(delivered: true);

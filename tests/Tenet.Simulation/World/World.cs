@@ -195,6 +195,7 @@ internal sealed partial class World
         ReadLimits = Plan.Calls.Limits,
         BudgetBytes = Plan.Calls.BudgetBytes,
         FragmentBytes = Plan.Calls.FragmentBytes,
+        OutcomesMax = Plan.Calls.OutcomesMax,
         Background = process.Post,
         Pool = Plan.Features is null ? null : process.ProbePool,
         KeepsTimes = Plan.Has(Feature.Journal),
@@ -402,7 +403,11 @@ internal sealed partial class World
         if (slot.Process is { IsOver: false, Probe: { } probe })
             Checker?.AfterTurn(probe);
         if (slot.Turn.Name == "consensus" && !slot.Process.IsOver)
+        {
             slot.Process.Outcomes?.AfterConsensusTurn();
+            slot.Process.Messages.AfterConsensusTurn();
+        }
+
         if (Plan.Features is not null && !slot.Process.IsOver)
             slot.Process.Limits.AfterTurn(slot.Turn.Name);
         return true;

@@ -131,7 +131,7 @@ internal sealed record WorldPlan
         _ => Features?.On.Contains(feature) == true,
     };
 
-    /// <summary>The same plan without features, users, locks or large values.</summary>
+    /// <summary>The same plan without features, users, locks, large values or write IDs.</summary>
     public WorldPlan Plain() => this with { Calls = CallPlan.Plain, Features = null };
 
     /// <summary>The same plan with damage to data, and with waiting times that let healings end among the faults.</summary>
