@@ -192,7 +192,8 @@ public sealed class PeerTransport : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };
 
-    bool IPeerTransport.TakesBoundProposals(ulong memberId) => Find(memberId) is { TakesBoundProposals: true };
+    // Nothing reaches a leader that was removed. Only a bound proposal can then go to its successor.
+    bool IPeerTransport.TakesBoundProposals(ulong memberId) => Find(memberId)?.TakesBoundProposals ?? FindRemote(memberId) is null;
 
     ClockOffset? IPeerTransport.ClockOf(ulong memberId) => Find(memberId)?.Clock;
 

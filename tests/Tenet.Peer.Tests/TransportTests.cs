@@ -66,6 +66,22 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task Proposals_for_a_leader_that_was_removed_stay_bound()
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1);
+        await using PeerNode two = await PeerNode.StartAsync(2);
+        IPeerTransport transport = one.Transport;
+        PeerNode.Join(one, two);
+        await Eventually.TrueAsync("it says so", () => one.Transport.Find(2)!.TakesBoundProposals);
+
+        PeerNode.Join(one);
+        one.Transport.AddRemote(3, [two.Url]);
+
+        Assert.True(transport.TakesBoundProposals(2));
+        Assert.False(transport.TakesBoundProposals(3));
+    }
+
+    [Fact]
     public async Task A_fork_that_one_side_finds_on_open_streams_is_refused_by_both_until_the_histories_agree()
     {
         await using PeerNode one = await PeerNode.StartAsync(1);

@@ -115,7 +115,7 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => true;
 
-    bool IPeerTransport.TakesBoundProposals(ulong memberId) => !process.Machine.IsOlder && Find(memberId) is { IsOlder: false };
+    bool IPeerTransport.TakesBoundProposals(ulong memberId) => !process.Machine.IsOlder && Find(memberId) is not { IsOlder: true };
 
     public bool Dials(SimMember machine) => _urls.ContainsValue(machine.PeerUrl);
 
