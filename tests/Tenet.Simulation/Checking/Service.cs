@@ -12,6 +12,7 @@ internal sealed class Service
 {
     private readonly SimProcess _process;
     private readonly World _world;
+    private readonly long _tick;
     private readonly long _lagMax;
     private (ulong Index, long DueAt) _goal;
     private ulong _term;
@@ -21,12 +22,12 @@ internal sealed class Service
     {
         _process = process;
         _world = process.World;
-        long tick = process.Machine.Options.HeartbeatInterval.Ticks;
-        long trip = 2 * _world.Plan.Network.DelayMax;
-        _lagMax = tick + trip + 3 * _world.Plan.DiskTime.Max;
+        _tick = process.Machine.Options.HeartbeatInterval.Ticks;
+        long trip = 2 * _world.Plan.Network.Longest;
+        _lagMax = _tick + trip + 3 * _world.Plan.DiskTime.Max;
 
         // A member waits some ticks, asks the leader, applies what that had, proposes again, and applies that. An entry is due within two lags.
-        Enough = 4 * tick + 2 * trip + 4 * _lagMax;
+        Enough = 4 * _tick + 2 * trip + 4 * _lagMax;
     }
 
     /// <summary>How long a write may need while its member is served, in ticks.</summary>
@@ -40,7 +41,10 @@ internal sealed class Service
     {
         RaftNode own = _process.Member!.Engine.Node;
         SimMember? leader = _world.Leader();
-        bool isServed = own.Term == _term && !_process.IsStarved && leader is not null && Follows(_process.Machine, leader) && Works(leader) && KeepsUp(leader, now);
+
+        // A member that is alone has one thread, which a frozen disk holds.
+        bool hasRun = _world.Now - _lookedAt <= 2 * _tick && !_process.IsStarved;
+        bool isServed = hasRun && own.Term == _term && leader is not null && Follows(_process.Machine, leader) && Works(leader) && KeepsUp(leader, now);
         Since = isServed ? Math.Min(Since, now) : long.MaxValue;
         (_term, _lookedAt) = (own.Term, _world.Now);
     }

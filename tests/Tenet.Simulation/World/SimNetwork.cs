@@ -256,7 +256,7 @@ internal sealed class SimNetwork
             arrival += (long)(_random.NextDouble() * 20 * (Quality.DelayMax - Quality.DelayMin));
         else
             link.LastArrival = arrival = Math.Max(arrival, link.LastArrival);
-        if (isOvertaken || arrival > _world.Now + _world.Plan.Network.DelayMax)
+        if (isOvertaken || arrival > _world.Now + _world.Plan.Network.Longest)
             link.Trouble(arrival);
         ulong cluster = from.Transport.Local!.ClusterId;
         _world.At(arrival, () => Arrive(from, to, cluster, bytes));
