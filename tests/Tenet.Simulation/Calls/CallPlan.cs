@@ -74,6 +74,6 @@ internal sealed record CallPlan
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{(HasUsers ? "users" : "no users")}, {BulkClients} bulk clients, {Lockers} lockers, {Readers} readers, {ShareWithIds} with IDs, outcomes {OutcomesMax ?? 0}, older machines {OlderMachines:b8}, "
-        + $"budget {BudgetBytes}, fragments {FragmentBytes ?? 0}, {Limits}");
+        $"{(HasUsers ? "users" : "no users")}, {BulkClients} bulk clients, {Lockers} lockers, {Readers} readers, "
+        + $"{ShareWithIds} with IDs, outcomes {OutcomesMax ?? 0}, older machines {OlderMachines:b8}, budget {BudgetBytes}, fragments {FragmentBytes ?? 0}, {Limits}");
 }
