@@ -52,7 +52,7 @@ internal sealed class SimCall : CallContext, ICallOwner, IMethodVisitor<Task>
         _connection.Server.World.Calls.Add(CallEvent.Shed, status == shed);
         _connection.Server.World.Calls.Add(CallEvent.CutOff, status == LimitErrors.RevisionLost);
         if (_head.IsWrite)
-            _connection.Server.Outcomes?.Ended(_head, startedAt, status);
+            _connection.Server.Outcomes?.Ended(_head, startedAt, status, Cancellation.IsCancellationRequested);
 
         // A watch never ends with OK. Locks open one after another within one call, so it must clean up all the same.
         AccountChecker.HandlerEnded(_connection.Server, Account, isComplete: status is null || Method == CallHead.Watch);

@@ -21,9 +21,11 @@ internal sealed class OutcomeChecker(SimProcess process)
     /// <summary>When the proposals began that were under way at a change of leader, until it is known whether they are judged.</summary>
     private readonly Dictionary<ulong, long> _across = [];
 
+    private bool _hadLeader;
     private ulong _leaderTerm;
     private long _nextLookAt;
     private long _snapshotAt = long.MinValue;
+    private long _leaderlessAt = long.MinValue;
     private long _besideOlderAt = long.MinValue;
 
     /// <summary>The last time at which the process was served for long enough, and when that service began.</summary>
@@ -59,14 +61,17 @@ internal sealed class OutcomeChecker(SimProcess process)
     }
 
     /// <summary>The call of a write has ended in the process; the status is null for OK.</summary>
-    public void Ended(CallHead call, long startedAt, EtcdError? status)
+    public void Ended(CallHead call, long startedAt, EtcdError? status, bool isCancelled)
     {
         bool isTimeout = status == EtcdErrors.Timeout || status == EtcdErrors.TimeoutDueToLeaderFail || status == EtcdErrors.TimeoutDueToConnectionLost
             || status == EtcdErrors.ContextDeadlineExceeded;
         if (!isTimeout && status != EtcdErrors.RequestCanceled)
             return;
         CallEvent? excuse = ExcuseSince(startedAt);
-        bool isEarly = isTimeout && Now - startedAt < process.Machine.Options.RequestTimeout.Ticks;
+
+        // A write with an ID can be repeated elsewhere, so it need not wait at a member without a leader.
+        bool mayEndEarly = call.Write is not null && status == EtcdErrors.TimeoutDueToConnectionLost && (isCancelled || _leaderlessAt >= startedAt);
+        bool isEarly = isTimeout && !mayEndEarly && Now - startedAt < process.Machine.Options.RequestTimeout.Ticks;
         long served = _served.Until - Math.Max(_served.Since, startedAt);
         if (excuse is null && (isEarly || served > _service.Enough))
             Fail($"ends {call.Path} after {Seconds(Now - startedAt)}, of which it was served for {Seconds(Math.Max(served, 0))}: {status!.Message}");
@@ -80,6 +85,9 @@ internal sealed class OutcomeChecker(SimProcess process)
     private void NoteLeader(long now)
     {
         ulong lead = Engine.Node.Lead;
+        if (lead == 0 || !_hadLeader)
+            _leaderlessAt = now;
+        _hadLeader = lead != 0;
         if (lead == 0)
             return;
         if (process.World.Plan.Calls.OlderMachines != 0 && (process.Machine.IsOlder || process.World.Members.Any(machine => machine.IsOlder && machine.MemberId == lead)))
@@ -95,7 +103,7 @@ internal sealed class OutcomeChecker(SimProcess process)
     private List<PendingRequest> Waiting(long startedBefore)
     {
         _pending.Clear();
-        Engine.Requests.Pending.FindOverdue(startedBefore, _pending);
+        Engine.Requests.Pending.FindOverdue(startedBefore, withIds: false, _pending);
         _pending.RemoveAll(static request => request.Change is not null || request.Context is { Cancellation.IsCancellationRequested: true });
         return _pending;
     }
