@@ -17,8 +17,8 @@ public sealed class RepeatedWriteTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _cluster = await TenetTestCluster.StartAsync();
-        _relay = new FaultyRelay(_cluster.Endpoints);
         _direct = _cluster.CreateClient(static options => options.CallTimeout = Eventually.Limit);
+        _relay = new FaultyRelay(_cluster.Endpoints, _direct.Invoker.Channels.Connect);
         _client = ClientAt(_relay.Endpoints);
         await _direct.Kv.PutAsync("a", "old");
     }
@@ -76,13 +76,10 @@ public sealed class RepeatedWriteTests : IAsyncLifetime
         PutResult put = await LosingAsync(() => _client.Kv.PutAsync("a", "new"), () => HasAsync("a", "new"), async () =>
         {
             await _direct.Kv.PutAsync("b", "later");
-            await Eventually.TrueAsync("the client has seen more", async complaint =>
-            {
-                // Some of these go to the member whose answers are lost.
-                _ = _client.Kv.GetAsync("b");
-                await Task.Yield();
-                return epoch.Revision == 4;
-            });
+
+            // Some of these go to the member whose answers are lost.
+            await await Task.WhenAny(Enumerable.Range(0, 6).Select(_ => _client.Kv.GetAsync("b")));
+            Assert.Equal(4, epoch.Revision);
         });
         Assert.Equal(3, put.Revision);
         Assert.False(epoch.HasEnded);

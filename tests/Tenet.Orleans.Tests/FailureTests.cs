@@ -61,12 +61,14 @@ public sealed class FailureTests : IDisposable
         Assert.Equal($"{kind}: writing key: cause", await ReceivedAsync(() => Failures.TranslateAsync("writing", "key", () => Task.FromException(failure))));
     }
 
-    [Fact]
-    public async Task The_outcome_stays_unknown_if_the_repetition_of_a_write_fails()
+    [Theory]
+    [InlineData(StatusCode.Unavailable)]
+    [InlineData(StatusCode.DeadlineExceeded)]
+    public async Task The_outcome_stays_unknown_if_the_repetition_of_a_write_fails(StatusCode code)
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync(1);
         await using TenetClient client = cluster.CreateClient();
-        Queue<Exception> failures = new([new OutcomeUnknownException(StatusCode.Unavailable, "cut"), new UnavailableException(StatusCode.DeadlineExceeded, "no answer")]);
+        Queue<Exception> failures = new([new OutcomeUnknownException(code, "cut"), new UnavailableException(StatusCode.DeadlineExceeded, "no answer")]);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.RepeatedAsync(() => Task.FromException<bool>(failures.Dequeue())));
         Assert.Empty(failures);
     }

@@ -10,16 +10,20 @@ internal sealed class FaultyRelay : IDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly TcpListener[] _listeners;
     private readonly CancellationTokenSource[] _cuts;
+    private readonly Func<string, CancellationToken, ValueTask<Stream>> _connect;
     private Trap? _trap;
 
-    public FaultyRelay(IReadOnlyList<string> urls)
+    /// <param name="urls">The servers.</param>
+    /// <param name="connect">Opens a connection to one of them; null for TCP.</param>
+    public FaultyRelay(IReadOnlyList<string> urls, Func<string, CancellationToken, ValueTask<Stream>>? connect = null)
     {
+        _connect = connect ?? DialAsync;
         _listeners = [.. urls.Select(static _ => new TcpListener(IPAddress.Loopback, 0))];
         _cuts = [.. urls.Select(static _ => new CancellationTokenSource())];
         for (int server = 0; server < urls.Count; server++)
         {
             _listeners[server].Start();
-            _ = AcceptAsync(server, new Uri(urls[server]));
+            _ = AcceptAsync(server, urls[server]);
         }
     }
 
@@ -47,6 +51,14 @@ internal sealed class FaultyRelay : IDisposable
         _end.Dispose();
     }
 
+    private static async ValueTask<Stream> DialAsync(string url, CancellationToken cancellation)
+    {
+        Uri server = new(url);
+        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(server.Host, server.Port, cancellation);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
     private Task<int> Set(string text, bool losesRequest)
     {
         Trap trap = new(Encoding.UTF8.GetBytes(text), losesRequest);
@@ -54,33 +66,32 @@ internal sealed class FaultyRelay : IDisposable
         return trap.Sprung.Task.WaitAsync(Eventually.Limit);
     }
 
-    private async Task AcceptAsync(int server, Uri url)
+    private async Task AcceptAsync(int server, string url)
     {
         CancellationToken end = _end.Token;
         while (true)
             _ = ForwardAsync(await _listeners[server].AcceptSocketAsync(end), server, url, end);
     }
 
-    private async Task ForwardAsync(Socket accepted, int server, Uri url, CancellationToken end)
+    private async Task ForwardAsync(Socket accepted, int server, string url, CancellationToken end)
     {
-        using Socket near = accepted;
-        using Socket far = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        accepted.NoDelay = true;
+        await using NetworkStream near = new(accepted, ownsSocket: true);
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(end, Volatile.Read(ref _cuts[server]).Token);
-        near.NoDelay = true;
-        await far.ConnectAsync(url.Host, url.Port, over.Token);
+        await using Stream far = await _connect(url, over.Token);
         await Task.WhenAny(CopyAsync(near, far, server, isRequest: true, over.Token), CopyAsync(far, near, server, isRequest: false, over.Token));
     }
 
-    private async Task CopyAsync(Socket from, Socket to, int server, bool isRequest, CancellationToken over)
+    private async Task CopyAsync(Stream from, Stream to, int server, bool isRequest, CancellationToken over)
     {
         byte[] buffer = new byte[64 * 1024];
-        while (await from.ReceiveAsync(buffer, over) is > 0 and var count)
+        while (await from.ReadAsync(buffer, over) is > 0 and var count)
         {
             Trap? trap = Volatile.Read(ref _trap);
             if (isRequest && trap is not null && buffer.AsSpan(0, count).IndexOf(trap.Text) >= 0)
                 trap.Sprung.TrySetResult(server);
             if (trap?.Server != server || (isRequest && !trap.LosesRequest))
-                await to.SendAsync(buffer.AsMemory(0, count), over);
+                await to.WriteAsync(buffer.AsMemory(0, count), over);
         }
     }
 

@@ -13,7 +13,7 @@ public sealed class RepeatedWriteTests
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync();
         await using TenetClient client = cluster.CreateClient();
-        using FaultyRelay relay = new(cluster.Endpoints);
+        using FaultyRelay relay = RelayTo(cluster);
         await client.Kv.PutAsync("a", "old");
         Task<int> frozen = relay.LoseAnswerToAsync(Write);
         (int exitCode, string output, string error) = await Tool.RunAsync("put", "a", "new", "--prev-kv", "--endpoints", string.Join(',', relay.Endpoints));
@@ -28,7 +28,7 @@ public sealed class RepeatedWriteTests
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync(members: 1);
         await using TenetClient client = cluster.CreateClient();
-        using FaultyRelay relay = new(cluster.Endpoints);
+        using FaultyRelay relay = RelayTo(cluster);
         await client.Kv.PutAsync("a", "old");
         Task<int> sent = relay.LoseAnswerToAsync(Write);
         Task<(int ExitCode, string Out, string Error)> put = Tool.RunAsync("put", "a", "new", "--prev-kv", "--endpoints", relay.Endpoints[0], "--command-timeout", "60s");
@@ -39,5 +39,12 @@ public sealed class RepeatedWriteTests
         (int exitCode, _, string error) = await put;
         Assert.Equal(1, exitCode);
         Assert.Contains("Error: etcdserver: the write was carried out, but its answer is lost: it was applied at revision 3;", error, StringComparison.Ordinal);
+    }
+
+    private static FaultyRelay RelayTo(TenetTestCluster cluster)
+    {
+        FaultyRelay? relay = null;
+        cluster.CreateClient(options => relay = new(cluster.Endpoints, options.Connect)).Dispose();
+        return relay!;
     }
 }

@@ -23,7 +23,7 @@ public sealed class RepeatedWriteTests
         string previous = new('p', previousBytes);
         await bed.PutAsync("a", previous, bed.Direct);
         CallOptions alice = hasUsers ? (await bed.EnableAuthAsync())[1] : CallOptions.None;
-        await using Lossy proxy = await Lossy.StartAsync(bed.Member.Urls[0]);
+        await using Lossy proxy = await Lossy.StartAsync(new([bed.Member.Urls[0]]));
 
         Task<int> sent = proxy.Relay.LoseAnswerToAsync(WriteMetadata.Id);
         Task<PutResponse> put = proxy.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("a"), Value = B("new"), PrevKv = true }, alice);
@@ -42,7 +42,7 @@ public sealed class RepeatedWriteTests
     public async Task A_lease_with_an_ID_is_granted_once()
     {
         await using ProxyBed bed = await StartAsync();
-        await using Lossy proxy = await Lossy.StartAsync(bed.Member.Urls[0]);
+        await using Lossy proxy = await Lossy.StartAsync(new([bed.Member.Urls[0]]));
         Task<int> sent = proxy.Relay.LoseAnswerToAsync(WriteMetadata.Id);
         Task<LeaseGrantResponse> grant = proxy.Client.UnaryAsync(LeaseMethods.LeaseGrant, new LeaseGrantRequest { ID = 77, TTL = 600 }, CallOptions.None);
         await sent;
@@ -55,7 +55,9 @@ public sealed class RepeatedWriteTests
     public async Task A_write_with_previous_values_leaves_a_frozen_member()
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync();
-        await using Lossy proxy = await Lossy.StartAsync([.. cluster.Endpoints]);
+        FaultyRelay? relay = null;
+        await cluster.CreateClient(options => relay = new(cluster.Endpoints, options.Connect)).DisposeAsync();
+        await using Lossy proxy = await Lossy.StartAsync(relay!);
         Task<int> frozen = proxy.Relay.LoseAnswerToAsync(WriteMetadata.Id);
         PutResponse answer = await proxy.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("a"), PrevKv = true }, new CallOptions { Timeout = MaxWait / 3 });
         await frozen;
@@ -76,9 +78,8 @@ public sealed class RepeatedWriteTests
 
     private sealed record Lossy(FaultyRelay Relay, ClientInvoker Servers, GrpcProxy Proxy, Channel Client) : IAsyncDisposable
     {
-        public static async Task<Lossy> StartAsync(params string[] members)
+        public static async Task<Lossy> StartAsync(FaultyRelay relay)
         {
-            FaultyRelay relay = new(members);
             ClientInvoker servers = new(new TenetClientOptions { Endpoints = [.. relay.Endpoints] });
             GrpcProxy proxy = await GrpcProxy.StartAsync(new GrpcProxyOptions { ListenUrl = "http://127.0.0.1:0" }, servers);
             return new(relay, servers, proxy, new Channel(proxy.Urls[0]));
