@@ -70,13 +70,16 @@ public sealed class ReadinessTests(SharedServers servers)
         Task frozen = _links["a:1"].BlockAtAsync("frozen");
 
         // Calls take turns, so one of each pair meets the frozen endpoint. The read waits there behind the blocked write.
-        Task[] writes = [client.Kv.PutAsync("ready", "frozen"), client.Kv.PutAsync("ready", "frozen")];
+        Task<PutResult>[] writes = [client.Kv.PutAsync("ready", "frozen"), client.Kv.PutAsync("ready", "frozen")];
         await frozen.WaitAsync(Eventually.Limit);
         await await Task.WhenAny(writes);
         Task reads = Task.WhenAll(client.Kv.GetAsync("ready"), client.Kv.GetAsync("ready"));
         await _clock.AdvanceUntilAsync("the calls have ended", () => reads.IsCompleted && writes.All(static write => write.IsCompleted));
         await reads;
-        Assert.IsType<OutcomeUnknownException>(Assert.Single(writes, static write => write.IsFaulted).Exception!.InnerException);
+        if (kind == ServerKind.Etcd)
+            Assert.IsType<OutcomeUnknownException>(Assert.Single(writes, static write => write.IsFaulted).Exception!.InnerException);
+        else
+            Assert.Equal(1, Math.Abs((await writes[0]).Revision - (await writes[1]).Revision));
 
         _links["a:1"].Unblock();
         await _clock.AdvanceUntilAsync("the endpoint is ready again", () => client.Invoker.Pool.All.All(static one => one.IsOpen && !one.IsFailing));
