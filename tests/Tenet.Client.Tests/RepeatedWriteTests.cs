@@ -111,13 +111,42 @@ public sealed class RepeatedWriteTests : IAsyncLifetime
         async Task<long> AppliedAsync() => (long)(await _direct.Invoker.At(_cluster.Endpoints[0]).UnaryAsync(Calls.Methods.MaintenanceMethods.Status, new(), CallOptions.None)).RaftAppliedIndex;
     }
 
-    [Fact]
-    public async Task A_frozen_member_is_left_in_time_with_the_default_limits()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_frozen_member_is_left_within_the_five_seconds_of_tenetctl(bool isOrdered)
     {
-        await using TenetClient client = new([.. _relay.Endpoints]);
-        Task<int> frozen = _relay.LoseAnswerToAsync("tenet-write-id");
-        Assert.Equal(3, (await client.Kv.PutAsync("a", "new")).Revision);
-        await frozen;
+        VirtualClock clock = new();
+        await using TenetClient client = new(new TenetClientOptions
+        {
+            Endpoints = [.. _relay.Endpoints],
+            TimeProvider = clock,
+            CallTimeout = TimeSpan.FromSeconds(5),
+            OrdersEndpoints = isOrdered,
+        });
+        Task<int> sent = _relay.LoseAnswerToAsync("tenet-write-id");
+        Task<PutResult> put = client.Kv.PutAsync("a", "new");
+        await sent;
+        await Eventually.TrueAsync("no endpoint is being probed", () => !client.Invoker.Pool.All.Any(static one => one.IsProbed));
+        for (int tick = 0; tick < 3; tick++)
+            await clock.ElapseAsync(TimeSpan.FromMilliseconds(500));
+        await clock.WaitForTimerAsync(TimeSpan.FromSeconds(2));
+        clock.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal(3, (await put.WaitAsync(Eventually.Limit)).Revision);
+        Assert.Equal(2, (await _direct.Kv.GetAsync("a"))!.Version);
+    }
+
+    [Fact]
+    public async Task The_only_endpoint_gets_the_repeat_when_its_member_has_restarted()
+    {
+        await using TenetClient client = ClientAt([_relay.Endpoints[0]]);
+        Task<int> lost = _relay.LoseRequestAsync("tenet-write-id");
+        Task<PutResult> put = client.Kv.PutAsync("a", "new");
+        await lost;
+        _cluster.Kill(0);
+        _relay.Cut();
+        await _cluster.RestartAsync(0);
+        Assert.Equal(3, (await put).Revision);
         Assert.Equal(2, (await _direct.Kv.GetAsync("a"))!.Version);
     }
 

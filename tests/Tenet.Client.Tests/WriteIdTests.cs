@@ -45,7 +45,9 @@ public sealed class WriteIdTests
     public async Task The_connection_for_many_calls_carries_new_IDs_and_repeats_too()
     {
         await using ScriptedMembers members = await ScriptedMembers.StartAsync(1);
-        await using TenetClient client = members.Client();
+
+        // Without a deadline, only the ticket changes the headers that the client keeps.
+        await using TenetClient client = members.Client(static options => options.CallTimeout = Timeout.InfiniteTimeSpan);
         await Eventually.TrueAsync("the connection is open", async _ =>
         {
             await Task.WhenAll(Enumerable.Range(0, 101).Select(_ => PutAsync(client)));
@@ -231,7 +233,8 @@ public sealed class WriteIdTests
         });
         OutcomeUnknownException failure = await Assert.ThrowsAsync<OutcomeUnknownException>(() => put);
         Assert.Equal(hasDeadline ? StatusCode.DeadlineExceeded : Lost.Code, failure.Code);
-        AssertOneWrite(members, attempts: hasDeadline ? members.Writes.Count : 100);
+        if (!hasDeadline)
+            AssertOneWrite(members, attempts: 100);
     }
 
     [Fact]

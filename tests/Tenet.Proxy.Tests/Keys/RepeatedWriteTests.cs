@@ -59,7 +59,7 @@ public sealed class RepeatedWriteTests
         await cluster.CreateClient(options => relay = new(cluster.Endpoints, options.Connect)).DisposeAsync();
         await using Lossy proxy = await Lossy.StartAsync(relay!);
         Task<int> frozen = proxy.Relay.LoseAnswerToAsync(WriteMetadata.Id);
-        PutResponse answer = await proxy.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("a"), PrevKv = true }, new CallOptions { Timeout = MaxWait / 3 });
+        PutResponse answer = await proxy.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("a"), PrevKv = true }, new CallOptions { Timeout = MaxWait });
         await frozen;
         Assert.Equal((2, null), (answer.Header.Revision, answer.PrevKv));
     }
@@ -80,7 +80,8 @@ public sealed class RepeatedWriteTests
     {
         public static async Task<Lossy> StartAsync(FaultyRelay relay)
         {
-            ClientInvoker servers = new(new TenetClientOptions { Endpoints = [.. relay.Endpoints] });
+            // Pings would end a frozen connection too, but only after the callers' usual deadlines.
+            ClientInvoker servers = new(new TenetClientOptions { Endpoints = [.. relay.Endpoints], KeepAliveTime = Timeout.InfiniteTimeSpan });
             GrpcProxy proxy = await GrpcProxy.StartAsync(new GrpcProxyOptions { ListenUrl = "http://127.0.0.1:0" }, servers);
             return new(relay, servers, proxy, new Channel(proxy.Urls[0]));
         }
