@@ -129,8 +129,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         try
         {
             CancellationToken stop = deadline?.Token ?? cancellation;
-            if (options.Metadata.Count == 0
-                && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token, options.RequiresLeader, options.WriteId), frame.AsSpan(0, length), bytesMax) is { } exchange)
+            if (TryStartDirectly(method.Path, options, token, frame.AsSpan(0, length), bytesMax) is { } exchange)
             {
                 try
                 {
@@ -243,6 +242,17 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         root.Scheme != Uri.UriSchemeHttps ? "; does the server want TLS (https://)?"
         : tls is { ClientCertificateContext: not null } or { ClientCertificates.Count: > 0 } or { LocalCertificateSelectionCallback: not null } ? "; does the server believe the client's certificate?"
         : "; does the server want a client certificate?";
+
+    private UnaryExchange? TryStartDirectly(string path, CallOptions options, string? token, ReadOnlySpan<byte> frame, int bytesMax)
+    {
+        if (options.Metadata.Count > 0 || _direct.Get() is not { } connection)
+            return null;
+        byte[] head = _heads.For(path, Bound(options), token, options.RequiresLeader, options.WriteId?.Ticket);
+        if (options.WriteId is not { } write)
+            return connection.TryStart(head, frame, bytesMax);
+        Span<byte> room = stackalloc byte[512];
+        return connection.TryStart(RequestHeads.WithId(head, write, room), frame, bytesMax);
+    }
 
     private async ValueTask<TResponse> ReadOnlyMessageAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, UnaryExchange exchange, CancellationToken stop)
         where TRequest : class

@@ -13,18 +13,25 @@ internal sealed class RequestHeads(Uri root)
 
     private readonly ConcurrentDictionary<string, Head> _heads = new(StringComparer.Ordinal);
 
-    public byte[] For(string path, TimeSpan? timeout, string? token, bool requiresLeader = false, WriteId? write = null)
+    public byte[] For(string path, TimeSpan? timeout, string? token, bool requiresLeader = false, string? ticket = null)
     {
-        if (!_heads.TryGetValue(path, out Head? head) || head.Timeout != timeout || head.Token != token || head.Ticket != write?.Ticket)
-            _heads[path] = head = new Head(timeout, token, write?.Ticket, [.. Fields(path, timeout, token, write?.Ticket)]);
+        if (!_heads.TryGetValue(path, out Head? head) || head.Timeout != timeout || head.Token != token || head.Ticket != ticket)
+            _heads[path] = head = new Head(timeout, token, ticket, [.. Fields(path, timeout, token, ticket)]);
         byte[] block = requiresLeader ? head.WithLeader : head.Block;
-        if (write is not null)
-        {
-            block = write.IsRepeat ? [.. block, .. s_repeat, .. s_id] : [.. block, .. s_id];
-            write.Id.TryFormat(block.AsSpan(^WriteId.Digits), out _, WriteId.Format);
-        }
-
         return TraceContext.Current is { } trace ? [.. block, .. Field("traceparent", trace.Parent), .. trace.State is null ? [] : Field("tracestate", trace.State)] : block;
+    }
+
+    /// <summary>Adds a write's ID to a block that has its ticket. The result is in the room if it fits.</summary>
+    public static ReadOnlySpan<byte> WithId(byte[] block, WriteId write, Span<byte> room)
+    {
+        ReadOnlySpan<byte> repeat = write.IsRepeat ? s_repeat : default;
+        int length = block.Length + repeat.Length + s_id.Length;
+        Span<byte> whole = length <= room.Length ? room[..length] : new byte[length];
+        block.CopyTo(whole);
+        repeat.CopyTo(whole[block.Length..]);
+        s_id.CopyTo(whole[^s_id.Length..]);
+        write.Id.TryFormat(whole[^WriteId.Digits..], out _, WriteId.Format);
+        return whole;
     }
 
     private List<byte> Fields(string path, TimeSpan? timeout, string? token, string? ticket)
