@@ -195,6 +195,12 @@ long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.
 long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
 
+area failover
+counters='tests/clients/writer tests/clients/writer.sh tests/clients/common.sh'
+long counters        280s  project=Interop needs='native etcd field client-suites' tests=.Failover.CounterTests.Counters_end reads="$counters" alone=yes
+long counters-etcd   300s  project=Interop needs='native etcd field client-suites' tests='.Failover.CounterTests.Beside_etcd .Failover.ReplayTests.' reads="$counters"
+long counters-older  300s  project=Interop needs='native etcd field client-suites' tests=.Failover.CounterTests.Beside_a_release reads="$counters eng/get-released.sh"
+
 area platforms
 stories='tests/platforms :!*.md'
 long arm             120s  command='tests/platforms/run.sh arm-smoke arm-mixed arm-crowd' needs='native native-arm etcd arm' reads="eng/smoke.sh $stories" alone=yes

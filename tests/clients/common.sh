@@ -26,6 +26,17 @@ clean_up() {
   rm -rf "$work"
 }
 
+# enter_go_package FOLDER: goes there with Debian's Go and its libraries, and lints the package.
+enter_go_package() {
+  local unformatted
+  export GOROOT=$tools/go/usr/lib/go GOPATH=$tools/go/usr/share/gocode GOCACHE=$tools/go-build GO111MODULE=off GOENV=off CGO_ENABLED=0
+  PATH=$GOROOT/bin:$PATH
+  cd "$1" || exit
+  unformatted=$(gofmt -d .)
+  [[ -z $unformatted ]] || fail "gofmt wants these changes: $unformatted"
+  go vet
+}
+
 # eventually WHAT COMMAND...
 eventually() {
   local deadline=$((SECONDS + 60))

@@ -6,10 +6,5 @@ cd "$(dirname "$0")/../.."
 source tests/clients/common.sh
 isolate tests/clients/go.sh "$@"
 
-export GOROOT=$tools/go/usr/lib/go GOPATH=$tools/go/usr/share/gocode GOCACHE=$tools/go-build GO111MODULE=off GOENV=off CGO_ENABLED=0
-PATH=$GOROOT/bin:$PATH
-cd tests/clients/go
-unformatted=$(gofmt -d .)
-[[ -z $unformatted ]] || fail "gofmt wants these changes: $unformatted"
-go vet
+enter_go_package tests/clients/go
 TENET_PROGRAMS=$programs go test -vet=off -v "$@"

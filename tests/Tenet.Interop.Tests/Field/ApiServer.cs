@@ -18,11 +18,13 @@ internal sealed class ApiServer(Site site)
     /// <summary>The server's certificate, for its clients and for the cluster.</summary>
     public TestPair Pair { get; } = site.Issue(Kubernetes.User, Kubernetes.User);
 
+    public string Url => $"https://127.0.0.1:{_port}";
+
     public string[] KubectlFlags =>
     [
         "--kubeconfig=/dev/null",
         $"--cache-dir={site["kubectl-cache"]}",
-        $"--server=https://127.0.0.1:{_port}",
+        $"--server={Url}",
         $"--certificate-authority={site.IntermediateCa}",
         $"--client-certificate={_admin.CertFile}",
         $"--client-key={_admin.KeyFile}",
