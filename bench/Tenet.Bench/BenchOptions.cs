@@ -11,7 +11,7 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|kubernetes|large|fleet|rotation|audit|single|cluster|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
+        usage: ./dev bench [footprint|kubernetes|large|fleet|rotation|audit|single|cluster|failover|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
@@ -20,6 +20,7 @@ internal sealed class BenchOptions
           rotation         a change of CA on three members of Tenet under that load; it fails if a call does
           audit            that load on three members with an audit log beside three without; --only 200, 1000, full or strict
           single, cluster  one server alone, or three members; footprint and these two unless told
+          failover         three members: the slowest put while the leader is killed, calls with a delay between members, puts with an ID
           restart          one server: 3,000,000 keys are stored, it is killed and started again
           defrag           one server: a large database is defragmented while puts come in
           size             one server with a database of --megabytes: what takes longer the larger it is
@@ -34,7 +35,8 @@ internal sealed class BenchOptions
 
           --quick          short runs and a tenth of the keys: about three minutes for single and cluster
           --only A,B       some of the scenarios; footprint: size, start, idle, ctl, large; single: put, get, range, latency, watch, lease, delay;
-                           cluster: idle, put, get, pause, failover; size: join, defrag; cold: start, compact, rebuild; keys: update, restart, snapshot
+                           cluster: idle, put, get, pause, failover; size: join, defrag; cold: start, compact, rebuild; keys: update, restart, snapshot;
+                           failover: kill, delay, put
           --servers A      etcd or tenet alone
           --seconds N      how long each scenario is measured (default 8)
           --keys N         how many keys are stored before the restart (default 3000000)
@@ -181,7 +183,7 @@ internal sealed class BenchOptions
         {
             string name = arguments[i].TrimStart('-');
             if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive"
-                or "cold" or "keys" or "quiet" or "history" or "client" or "overload" or "fleet" or "large")
+                or "cold" or "keys" or "quiet" or "history" or "client" or "overload" or "fleet" or "large" or "failover")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "keep" or "heap-limit")
                 options._values[name] = "";

@@ -58,6 +58,7 @@ Task<Report> RunAsync(string group, ResultTable table) => group switch
     "keys" => new KeysBench(options, tenet).RunAsync(),
     "quiet" => new QuietBench(options, wanted, table).RunAsync(),
     "cluster" => new ClusterBench(options, wanted, table).RunAsync(),
+    "failover" => new FailoverBench(options, wanted, table).RunAsync(),
     "kubernetes" => new KubernetesBench(options, wanted, table).RunAsync(),
     "large" => LargeBench.RunAsync(options, etcd, tenet),
     "fleet" => new FleetBench(options, wanted, table).RunAsync(),

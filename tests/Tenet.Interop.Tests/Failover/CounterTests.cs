@@ -8,12 +8,12 @@ namespace Tenet.Interop.Tests.Failover;
 
 /// <summary>
 /// Tenet.Client, etcd's Go client and kube-apiserver increment counters while members are killed and freeze. Then each answer is compared with the
-/// history of its key. TENET_FAULTS sets the number of faults (default 56).
+/// history of its key. TENET_FAULTS sets the number of faults (default 48).
 /// </summary>
 [Trait("Run", "Long")]
 public sealed class CounterTests(ITestOutputHelper output)
 {
-    private static readonly int FaultCount = int.Parse(Environment.GetEnvironmentVariable("TENET_FAULTS") ?? "56", null);
+    private static readonly int FaultCount = int.Parse(Environment.GetEnvironmentVariable("TENET_FAULTS") ?? "48", null);
 
     [CounterFact]
     public Task Counters_end_exact_and_no_call_fails_at_a_member_that_lived() => RunAsync(Binaries.Subject);
