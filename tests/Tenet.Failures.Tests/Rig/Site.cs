@@ -28,6 +28,8 @@ internal sealed class Site : IAsyncDisposable
 
     public IReadOnlyList<Member> Members { get; }
 
+    public bool IsEtcd => _binary.IsEtcd;
+
     private TenetClient Root => Members.First(static member => member.IsRunning).Root;
 
     private Kv Keys => Root.WithPrefix(Prefix).Kv;
@@ -74,7 +76,7 @@ internal sealed class Site : IAsyncDisposable
 
     public Task RevokeAsync() => ChangeAsync(() => Root.Auth.RevokePermissionAsync(User, KeyRange.Prefix(Prefix)), "not granted");
 
-    /// <summary>A put that timed out at a frozen leader is applied when that member runs again. The condition keeps it from overwriting a later one.</summary>
+    /// <summary>A put that timed out at a frozen leader of etcd is applied when that member runs again. The condition keeps it from overwriting a later one.</summary>
     public Task PutAsync(string key, string value) => Wait.UntilAsync(async () =>
     {
         KeyValue? read = await Wait.RepeatAsync(() => Keys.GetAsync(key));

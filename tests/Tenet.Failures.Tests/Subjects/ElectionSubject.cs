@@ -33,7 +33,7 @@ internal sealed class ElectionSubject(Scenario scenario) : Subject(scenario)
         switch (Failure)
         {
             case Failure.SilentEndpoint or Failure.FrozenLeader or Failure.BlockedPool:
-                await Wait.RepeatAsync(ProclaimAsync, static failure => failure is OutcomeUnknownException or UnavailableException);
+                await Wait.RepeatAsync(ProclaimAsync, failure => Site.IsEtcd && (failure is OutcomeUnknownException or UnavailableException));
                 await Wait.UntilAsync(() => _observer.Items[^1].ValueText == "during");
                 break;
             case Failure.LostQuorum or Failure.Restore:

@@ -58,8 +58,6 @@ internal sealed class MembershipSubject(Scenario scenario) : Subject(scenario)
         return base.DisposeAsync();
     }
 
-    private static Task<T> RepeatAsync<T>(Func<Task<T>> call) => Wait.RepeatAsync(call, static failure => failure is OrleansException && Regex.IsMatch(failure.Message, Unanswered));
-
     private static async Task ThrowsAsync(string pattern, Task call)
     {
         OrleansException failure = await Wait.ThrowsAsync<OrleansException>(call);
@@ -67,6 +65,13 @@ internal sealed class MembershipSubject(Scenario scenario) : Subject(scenario)
 
         // Orleans could not serialize an exception of the client.
         Assert.Null(failure.InnerException);
+    }
+
+    /// <summary>Tenet answers each call while a majority runs and the client reaches one of its members.</summary>
+    private Task<T> RepeatAsync<T>(Func<Task<T>> call)
+    {
+        bool mustAnswer = !Site.IsEtcd && (Failure is Failure.SilentEndpoint or Failure.FrozenLeader);
+        return Wait.RepeatAsync(call, failure => !mustAnswer && failure is OrleansException && Regex.IsMatch(failure.Message, Unanswered));
     }
 
     /// <summary>The row exists already, so the table stays the same if the insert is carried out later.</summary>
