@@ -11,10 +11,13 @@ namespace Tenet.Interop.Tests.Failover;
 /// <param name="write">Makes one call with this mark.</param>
 internal sealed partial class Counter(string caller, string key, StruckMember? member, Func<string, Task<Answer>> write)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    /// <summary>kube-apiserver repeats each patch that another has overtaken, so with many open calls it would never catch up on a busy machine.</summary>
+    private const int OpenMax = 4;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(30);
 
     /// <summary>A call that takes longer stays open beside the next one, so that the next fault need not wait for etcd's timeout.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(700);
 
     private static long s_marks;
 
@@ -34,15 +37,17 @@ internal sealed partial class Counter(string caller, string key, StruckMember? m
 
     public async Task RunAsync(CancellationToken stop)
     {
-        List<Task> calls = [];
+        List<Task> open = [];
         while (!stop.IsCancellationRequested)
         {
-            calls.Add(CallAsync($"call-{Interlocked.Increment(ref s_marks)}-end"));
-            await Task.WhenAny(calls[^1], Task.Delay(Patience, CancellationToken.None));
+            open.Add(CallAsync($"call-{Interlocked.Increment(ref s_marks)}-end"));
+            await (open.Count < OpenMax ? Task.WhenAny(open[^1], Task.Delay(Patience, CancellationToken.None)) : Task.WhenAny(open));
             await Task.Delay(Pause, CancellationToken.None);
+            await Task.WhenAll(open.Where(static call => call.IsFaulted));
+            open.RemoveAll(static call => call.IsCompletedSuccessfully);
         }
 
-        await Task.WhenAll(calls);
+        await Task.WhenAll(open);
     }
 
     /// <summary>Where the answers and the key's history disagree.</summary>
