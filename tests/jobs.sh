@@ -70,7 +70,8 @@ long planned-seeds   180s  project=Simulation tests=.InstallationTests.
 long year            360s  project=Simulation tests=.YearTests.In_a_year
 long more-years      450s  project=Simulation tests=.YearTests.That_holds
 long simulation-long 130s  project=Simulation
-long model           240s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
+long model           240s  command='tests/models/check.sh ^floor/' needs=spin reads='tests/models :!*.md'
+long request-models  130s  command='tests/models/check.sh ^(proposals|ids|reads)/' needs=spin reads='tests/models :!*.md'
 
 area clusters
 gate interop         100s  project=Interop needs='native etcd clients'
