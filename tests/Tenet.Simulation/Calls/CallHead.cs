@@ -34,8 +34,8 @@ internal sealed record CallHead(string Path, string? Token, Pace Pace)
     /// <summary>How long the call is held up on its way, as in a proxy.</summary>
     public TimeSpan LateBy { get; init; }
 
-    /// <summary>True if the member does not learn that the client has given up.</summary>
-    public bool IsNeverCancelled { get; init; }
+    /// <summary>True if the member learns only much later that the client has given up.</summary>
+    public bool IsCancelledLate { get; init; }
 
     public bool IsWrite => Write is not null || OncePaths.ContainsKey(Path);
 

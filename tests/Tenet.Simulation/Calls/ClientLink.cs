@@ -12,6 +12,9 @@ namespace Tenet.Simulation.Calls;
 /// <param name="ended">Gets the status, null for OK. It runs once at most, as the client.</param>
 internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?> ended)
 {
+    /// <summary>After the usual request timeout. It does come, because a physical compaction can outlast the run.</summary>
+    private static readonly TimeSpan LateCancellation = TimeSpan.FromSeconds(10);
+
     private readonly List<SimCall> _calls = [];
     private SimProcess? _server;
     private long _lastThere;
@@ -24,8 +27,8 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
     /// <inheritdoc cref="CallHead.LateBy"/>
     public TimeSpan LateBy { get; init; }
 
-    /// <inheritdoc cref="CallHead.IsNeverCancelled"/>
-    public bool IsNeverCancelled { get; init; }
+    /// <inheritdoc cref="CallHead.IsCancelledLate"/>
+    public bool IsCancelledLate { get; init; }
 
     /// <summary>Connects to a member.</summary>
     /// <param name="target">The machine.</param>
@@ -78,8 +81,12 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
     public void Close()
     {
         _isOver = true;
-        if (!IsNeverCancelled)
-            There(() => _calls.ForEach(static call => call.Cancel()));
+        if (IsCancelledLate)
+            world.After(LateCancellation, Cancel);
+        else
+            Cancel();
+
+        void Cancel() => There(() => _calls.ForEach(static call => call.Cancel()));
     }
 
     private async Task ServeAsync(Func<Task<EtcdError?>> serve)

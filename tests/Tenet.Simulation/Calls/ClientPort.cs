@@ -63,7 +63,7 @@ internal sealed class ClientPort(World world, SeededRandom random, int number, C
         where T : class, IMessage, new()
     {
         byte[] encoded = request.ToByteArray();
-        ClientLink link = new(world, this, ended) { LateBy = head.LateBy, IsNeverCancelled = head.IsNeverCancelled };
+        ClientLink link = new(world, this, ended) { LateBy = head.LateBy, IsCancelledLate = head.IsCancelledLate };
         link.Open(target, () =>
         {
             arrived?.Invoke();

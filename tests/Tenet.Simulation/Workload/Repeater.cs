@@ -79,7 +79,7 @@ internal sealed class Repeater(World world, ClientPort port, SeededRandom random
         {
             Write = (write.Id.ToString("x32", CultureInfo.InvariantCulture), ticket, attempt.IsRepeat),
             LateBy = isUnlucky && random.Chance(0.03) ? random.NextDouble() * TimeSpan.FromSeconds(3) : TimeSpan.Zero,
-            IsNeverCancelled = random.Chance(0.5),
+            IsCancelledLate = random.Chance(0.5),
         };
         bool isImpatient = isUnlucky && (head.LateBy > TimeSpan.Zero || random.Chance(0.15));
         SimProcess? server = null;
