@@ -5,9 +5,6 @@ namespace Tenet.Protocol.Errors;
 /// <summary>What a member says about a write that has an ID.</summary>
 internal static class OnceErrors
 {
-    private const string RefusedPrefix = "tenet: the write was refused: ";
-    private const string RevisionWords = "it was applied at revision ";
-
     /// <summary>The call lacks its metadata, or a proxy has dropped it. Nothing was executed. Send it, or use etcd's method.</summary>
     public static EtcdError BadMetadata { get; } = new(
         StatusCode.InvalidArgument,
@@ -25,21 +22,28 @@ internal static class OnceErrors
     public static EtcdError IdInUse { get; } = new(StatusCode.InvalidArgument, "tenet: another request was applied with this tenet-write-id; give each write its own");
 
     /// <summary>The result of a repeat whose write was refused when it was applied. Unlike any other refusal of a repeat, it holds for all attempts.</summary>
-    public static EtcdError Refused(StatusCode code, string reason) => new(code, RefusedPrefix + reason);
+    public static EtcdError Refused(StatusCode code, string reason) => new(code, Words.Refused + reason);
 
     /// <summary>The reason that <see cref="Refused"/> was given; null for any other text.</summary>
-    public static string? ReasonIn(string message) => message.StartsWith(RefusedPrefix, StringComparison.Ordinal) ? message[RefusedPrefix.Length..] : null;
+    public static string? ReasonIn(string message) => message.StartsWith(Words.Refused, StringComparison.Ordinal) ? message[Words.Refused.Length..] : null;
 
     /// <summary>The cause for <see cref="LostAnswers"/> if a repeat's result cannot be rebuilt.</summary>
-    public static string LostAt(long revision, string why) => string.Create(CultureInfo.InvariantCulture, $"{RevisionWords}{revision}; {why}");
+    public static string LostAt(long revision, string why) => string.Create(CultureInfo.InvariantCulture, $"{Words.Revision}{revision}; {why}");
 
     /// <summary>The revision that <see cref="LostAt"/> has named; null for any other status.</summary>
     public static long? RevisionIn(StatusCode code, string message)
     {
-        int at = message.IndexOf(RevisionWords, StringComparison.Ordinal);
+        int at = message.IndexOf(Words.Revision, StringComparison.Ordinal);
         if (at < 0 || !LostAnswers.IsOne(code, message))
             return null;
-        ReadOnlySpan<char> rest = message.AsSpan(at + RevisionWords.Length);
+        ReadOnlySpan<char> rest = message.AsSpan(at + Words.Revision.Length);
         return long.TryParse(rest[..Math.Max(rest.IndexOf(';'), 0)], NumberStyles.None, CultureInfo.InvariantCulture, out long revision) ? revision : null;
+    }
+
+    /// <summary>Clients recognize these.</summary>
+    private static class Words
+    {
+        public const string Refused = "tenet: the write was refused: ";
+        public const string Revision = "it was applied at revision ";
     }
 }
