@@ -18,7 +18,7 @@ public abstract record Method(string Path)
     /// <summary>The method's limits for each caller; null if it has none.</summary>
     internal IRoute? Route { get; init; }
 
-    /// <summary>The path under which metrics and accounts count its calls; null for its own.</summary>
+    /// <summary>The path under which metrics, accounts, traces and logs name its calls; null for its own.</summary>
     internal string? CountedAs { get; init; }
 
     /// <summary>The full service name: <c>etcdserverpb.KV</c> for <c>/etcdserverpb.KV/Put</c>.</summary>

@@ -47,7 +47,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         _end = EndAfterWait;
     }
 
-    public override string Method => _head.Path;
+    public override string Method => _head.Handler?.Path ?? _head.Path;
 
     public override bool OnlySendsAnswer => true;
 

@@ -72,8 +72,10 @@ internal sealed class OutcomeChecker(SimProcess process)
         // A write with an ID can be repeated elsewhere, so it need not wait at a member without a leader.
         bool mayEndEarly = call.Write is not null && status == EtcdErrors.TimeoutDueToConnectionLost && (isCancelled || _leaderlessAt >= startedAt);
         bool isEarly = isTimeout && !mayEndEarly && Now - startedAt < process.Machine.Options.RequestTimeout.Ticks;
+
+        // A cancelled call may have spent its time in the admission, waiting for space. Its proposal is judged after each turn, from its own start.
         long served = _served.Until - Math.Max(_served.Since, startedAt);
-        if (excuse is null && (isEarly || served > _service.Enough))
+        if (excuse is null && (isEarly || (isTimeout && served > _service.Enough)))
             Fail($"ends {call.Path} after {Seconds(Now - startedAt)}, of which it was served for {Seconds(Math.Max(served, 0))}: {status!.Message}");
         Counts.Add(excuse ?? CallEvent.UnknownWithoutService, call.Write is null);
     }
