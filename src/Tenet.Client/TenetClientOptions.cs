@@ -146,6 +146,9 @@ public sealed partial class TenetClientOptions
     /// <summary>True to call the first endpoint that has shown a quorum, and not all in turn.</summary>
     internal bool OrdersEndpoints { get; set; }
 
+    /// <summary>How long an open connection may stay silent after a probe; null for <see cref="DialTimeout"/>.</summary>
+    internal TimeSpan? SilenceLimit { get; set; }
+
     /// <summary>True if <see cref="Endpoints"/> come from a member list, while the user has named only endpoints with TLS.</summary>
     internal bool KeepsLoginsSecret { get; set; }
 

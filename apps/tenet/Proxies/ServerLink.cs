@@ -76,6 +76,8 @@ internal sealed class ServerLink
         // The proxy never blocks after a call.
         InlineContinuations = true,
         DialTimeout = options.DialTimeout,
+        // So a write at a frozen member is repeated within the 5 s that etcdctl waits.
+        SilenceLimit = TimeSpan.FromSeconds(2),
         KeepAliveTime = options.KeepAliveTime,
         KeepAliveTimeout = options.KeepAliveTimeout,
         KeepAliveWithoutCalls = options.KeepAliveWithoutCalls,

@@ -98,7 +98,7 @@ internal sealed class EndpointProbes(ServiceCheck service, TimeProvider time)
     private async Task RequireAliveAsync(RoutedEndpoint endpoint, EndpointPool pool)
     {
         long lastHeard = endpoint.Channel.LastHeard;
-        if (await endpoint.Channel.IsAliveAsync(service.Limit).ConfigureAwait(false))
+        if (await endpoint.Channel.IsAliveAsync(service.SilenceLimit).ConfigureAwait(false))
             return;
         endpoint.RecordSilence(lastHeard);
 

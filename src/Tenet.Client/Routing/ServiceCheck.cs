@@ -17,6 +17,9 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
     /// <summary>The time limit for one probe.</summary>
     public TimeSpan Limit { get; } = Finite(options.DialTimeout);
 
+    /// <summary>The time limit for a probe of an open connection.</summary>
+    public TimeSpan SilenceLimit { get; } = Finite(options.SilenceLimit ?? options.DialTimeout);
+
     /// <summary>An endpoint that sends nothing to a probe for this long is probably silent.</summary>
     public TimeSpan Patience => Limit / 4;
 

@@ -68,7 +68,7 @@ internal static class LimitErrors
     public static EtcdError WriteAnswerLost(string cause) => new(StatusCode.Internal, $"etcdserver: the write was carried out, but its answer is lost: {cause}");
 
     /// <summary>
-    /// A member has executed the request, with any writes that it chose. Then a proxy or the client could not take the answer, for the reason at the end.
+    /// A member has executed the request, with any writes that it chose. Then the answer could not be passed on, taken or rebuilt, for the reason at the end.
     /// Do not repeat the request; read the keys if you need them.
     /// </summary>
     public static EtcdError RequestAnswerLost(string cause) => new(StatusCode.Internal, $"the request was carried out, but its answer is lost: {cause}");

@@ -8,11 +8,11 @@ internal static class OnceErrors
     /// <summary>The call lacks its metadata, or a proxy has dropped it. Nothing was executed. Send it, or use etcd's method.</summary>
     public static EtcdError BadMetadata { get; } = new(
         StatusCode.InvalidArgument,
-        "tenet: this method needs the metadata tenet-write-id, with 32 hexadecimal digits, and tenet-write-ticket, from tenetpb.Once/Ticket");
+        "tenet: this method needs the metadata tenet-write-id, with 32 hexadecimal digits and no dashes, and tenet-write-ticket, from tenetpb.Once/Ticket; tenet-write-repeat is true or false");
 
     /// <summary>
     /// The ticket is older than the member's table of outcomes or is from before a restore, or the leader takes no IDs. This attempt has done nothing. After
-    /// a first attempt, begin again with a new ticket. After a repeat, ask another member.
+    /// a first attempt, begin again with a new ticket, or with etcd's method if that is empty. After a repeat, ask another member.
     /// </summary>
     public static EtcdError CannotTell { get; } = new(
         StatusCode.FailedPrecondition,

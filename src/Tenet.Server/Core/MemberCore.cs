@@ -34,7 +34,7 @@ internal sealed class MemberCore
         Kv = new KvService(Local, Data, Requests, Tasks.Compaction);
         Watch = new WatchService(Local, state, Environment.Completions, Data.Watches, Requests, Hooks);
         Lease = new LeaseService(Local, state, engine.LeaderChanges, Environment.Peers, Data.Lessor, Requests);
-        Once = new OnceService(state, Environment.Peers, Data.Outcomes, Requests, Kv, Lease);
+        Once = new OnceService(Local, state, Environment.Peers, Data.Outcomes, Requests, Kv, Lease);
         Cluster = new ClusterService(Local, state, engine.LeaderChanges, Environment.Peers, Environment.Questions, Data, Requests, Hooks);
         Maintenance = new MaintenanceService(Local, state, engine.Healing, Data, Requests, Tasks.Defragmentation, Hooks);
         Auth = new AuthService(Local, Environment.Completions, Environment.Scheduler, Environment.Secrets, Requests, Hooks);

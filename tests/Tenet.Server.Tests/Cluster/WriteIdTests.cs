@@ -82,15 +82,17 @@ public sealed class WriteIdTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_member_that_is_cut_off_lets_a_write_with_an_ID_go_early(bool leads)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void A_member_that_is_cut_off_lets_a_write_with_an_ID_go_early(bool leads, bool isRepeat)
     {
         TestCluster cluster = TestCluster.Started();
         ClusterMemberUnderTest alone = leads ? cluster.Leader : cluster.FollowerOf(cluster.Leader);
         string ticket = Ticket(cluster, alone);
         cluster.Network.Connects = (from, to) => from != alone.Id && to != alone.Id;
-        Task<PutResponse> identified = Put(alone, Attempt(ticket));
+        Task<PutResponse> identified = Put(alone, Attempt(ticket, isRepeat));
         Task<PutResponse> plain = alone.Running.Kv.Put(new PutRequest { Key = Key }, cluster.Call).AsTask();
         cluster.RunFor(TestMember.Options.ElectionTimeout * 3.5);
         Assert.Equal(EtcdErrors.TimeoutDueToConnectionLost, Assert.IsType<RefusalException>(identified.Exception?.InnerException).Error);
@@ -228,8 +230,9 @@ public sealed class WriteIdTests
         cluster.Put(cluster[0], "a", "before");
         cluster.Run(Call(cluster[0], Routes.PutOnce, put, Attempt(ticket)));
         cluster.Run(cluster[0].Running.Kv.Compact(new CompactionRequest { Revision = 3 }, cluster.Call));
-        EtcdError lost = Refusal(cluster, Call(cluster[1], Routes.PutOnce, put, Attempt(ticket, isRepeat: true)));
-        Assert.Equal(3, OnceErrors.RevisionIn(lost.Code, lost.Message));
+        TestCall repeat = Attempt(ticket, isRepeat: true);
+        EtcdError lost = Refusal(cluster, Call(cluster[1], Routes.PutOnce, put, repeat));
+        Assert.Equal((3, 3), (OnceErrors.RevisionIn(lost.Code, lost.Message), repeat.Account.Revision));
         Assert.StartsWith("etcdserver: the write was carried out", lost.Message, StringComparison.Ordinal);
     }
 
@@ -290,10 +293,13 @@ public sealed class WriteIdTests
     [InlineData(Id, "5")]
     [InlineData(Id, "5.5.5.5.x")]
     [InlineData(Id, "5.5.5.5.5.5")]
-    public void Bad_metadata_is_refused(string id, string ticket)
+    [InlineData(Id, "5.5.5.5.5", "True")]
+    public void Bad_metadata_is_refused(string id, string ticket, string repeat = "false")
     {
         TestCluster cluster = TestCluster.Started(count: 1);
-        Assert.Equal(OnceErrors.BadMetadata, Refusal(cluster, Put(cluster[0], Attempt(ticket, id: id))));
+        TestCall call = Attempt(ticket, id: id);
+        call.Headers[WriteMetadata.Repeat] = repeat;
+        Assert.Equal(OnceErrors.BadMetadata, Refusal(cluster, Put(cluster[0], call)));
     }
 
     [Fact]

@@ -31,6 +31,11 @@ internal sealed partial class World
         bool IsWhole() => _members.TrueForAll(static member => !member.IsWanted || (member.IsServing && !member.Injury.IsOpen));
         if (RunUntil(Now + RecoveryMax.Ticks, () => IsWhole() || NeedsOperator()) && NeedsOperator())
             MendByHand();
+
+        // A member that waits for that command looks for no further damage.
+        bool IsAsked() => _members.Exists(member => AsksForDisarming(member.MemberId));
+        if (!IsWhole() && IsAsked())
+            Require(HealingMax, "end of an alarm", Repeated(async () => await DisarmAsync() || !IsAsked()));
         if (!RunUntil(Now + RecoveryMax.Ticks, IsWhole))
         {
             Healings.IsStranded = IsStranded();

@@ -14,7 +14,8 @@ using Tenet.State.Auth;
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Once (docs/spec/writes.md): etcd's writes with an ID. An attempt either is the one that is applied, or gets that one's result.</summary>
-internal sealed class OnceService(EngineState state, IPeerTransport peers, WriteOutcomes outcomes, MemberRequests requests, KvService kv, LeaseService leases)
+internal sealed class OnceService(
+    LocalMember member, EngineState state, IPeerTransport peers, WriteOutcomes outcomes, MemberRequests requests, KvService kv, LeaseService leases)
 {
     private const int IdDigits = 32;
 
@@ -84,17 +85,15 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
         where TRequest : IMessage
         where TResponse : class
     {
-        if (MetadataOf(context) is not var (id, ticket))
+        if (MetadataOf(context) is not var (id, ticket, isRepeat))
         {
             await requests.Access.RequireAsync(Right.User, context);
             throw OnceErrors.BadMetadata.ToException();
         }
 
-        bool isRepeat = context.RequestHeader(WriteMetadata.Repeat) == "true";
-
         // A repeat finds an attempt that was committed before it, and so passes no admission that this attempt may have filled.
         if (isRepeat || ticket.Index > state.AppliedIndex)
-            await requests.Reads.WaitAsync(context.Cancellation);
+            await CatchUpAsync(context);
         bool isOurs = ticket.Index <= state.AppliedIndex && ticket.BelongsTo(state.History);
 
         // After that check, so that any switch of authentication between two attempts lies after the ticket, where it raises the horizon.
@@ -113,16 +112,41 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
         }
 
         WriteOutcome outcome = ResultOf(note, who, isRepeat);
+        context.Account.Revision = outcome.Revision;
         try
         {
             Answer<TResponse> answer = await rebuild(this, request, outcome, context);
-            (context.Account.Effect, context.Account.Revision) = (outcome.HasChanged ? CallEffect.Written : CallEffect.Executed, outcome.Revision);
+            context.Account.Effect = outcome.HasChanged ? CallEffect.Written : CallEffect.Executed;
             return answer;
         }
         catch (RefusalException refusal) when (WhyLost(refusal.Error) is { } why)
         {
             string cause = OnceErrors.LostAt(outcome.Revision, why);
             throw (outcome.HasChanged ? LimitErrors.WriteAnswerLost(cause) : LimitErrors.RequestAnswerLost(cause)).ToException();
+        }
+    }
+
+    /// <summary>Waits as a linearizable read does. A member without a leader gives up early, so that the client can try another.</summary>
+    private async Task CatchUpAsync(CallContext context)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation);
+        Task caughtUp = requests.Reads.WaitAsync(waiting.Token).AsTask();
+        while (true)
+        {
+            try
+            {
+                await caughtUp.WaitAsync(member.Options.ElectionTimeout, member.Clock);
+                return;
+            }
+            catch (TimeoutException) when (state.Lead == 0)
+            {
+                waiting.Cancel();
+                throw EtcdErrors.TimeoutDueToConnectionLost.ToException();
+            }
+            catch (TimeoutException)
+            {
+                // The member is slow, and its leader is there.
+            }
         }
     }
 
@@ -147,11 +171,13 @@ internal sealed class OnceService(EngineState state, IPeerTransport peers, Write
         : error == EtcdErrors.PermissionDenied ? "its user has lost the permission since"
         : null;
 
-    private static (UInt128 Id, WriteTicket Ticket)? MetadataOf(CallContext context)
+    private static (UInt128 Id, WriteTicket Ticket, bool IsRepeat)? MetadataOf(CallContext context)
     {
         UInt128 id = 0;
         bool hasId = context.RequestHeader(WriteMetadata.Id) is { Length: IdDigits } digits
             && UInt128.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out id);
-        return hasId && WriteTicket.Parse(context.RequestHeader(WriteMetadata.Ticket)) is { } ticket ? (id, ticket) : null;
+        string? repeat = context.RequestHeader(WriteMetadata.Repeat);
+        bool isSound = hasId && repeat is null or "true" or "false";
+        return isSound && WriteTicket.Parse(context.RequestHeader(WriteMetadata.Ticket)) is { } ticket ? (id, ticket, repeat == "true") : null;
     }
 }
