@@ -32,7 +32,8 @@ internal sealed class MembershipReplay(ClusterView cluster, ConfState confState,
                     Apply(new MemberChange((MemberChangeKind)step.Type, step.NodeId, general.Context));
                 break;
             default:
-                if (EntryDecoder.Decode(entry.Data.Span, entry.Index)?.ClusterMemberAttrSet is { } set)
+                // A replay beyond the db skips the addition of a member that the db does not have yet, and so its attributes.
+                if (EntryDecoder.Decode(entry.Data.Span, entry.Index)?.ClusterMemberAttrSet is { } set && Cluster.Find(set.MemberID) is not null)
                     Cluster = MembershipRules.AfterAttributes(Cluster, set.MemberID, set.MemberAttributes?.Name ?? "", [.. set.MemberAttributes?.ClientUrls ?? []]);
                 break;
         }

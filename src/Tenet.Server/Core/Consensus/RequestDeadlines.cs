@@ -29,7 +29,7 @@ internal sealed class RequestDeadlines(LocalMember member, EngineState state, IP
         pending.FindOverdue(oldest, withIds: isCutOff, _overdue);
         foreach (PendingRequest request in _overdue)
         {
-            EtcdError error = request.StartedAt < oldest ? TimeoutOf(request, node, members) : EarlyEndOf(request);
+            EtcdError error = request.StartedAt < oldest ? TimeoutOf(request, node, members) : EarlyEndOf(request, isCutOff);
             if (pending.Refuse(request.Id, error))
                 member.Metrics.ProposalsFailed.Increment();
         }
@@ -46,7 +46,8 @@ internal sealed class RequestDeadlines(LocalMember member, EngineState state, IP
         _overdue.Clear();
     }
 
-    private static EtcdError EarlyEndOf(PendingRequest request) => request.Context is IdentifiedCall ? EtcdErrors.TimeoutDueToConnectionLost : EtcdErrors.RequestCanceled;
+    private static EtcdError EarlyEndOf(PendingRequest request, bool isCutOff) =>
+        isCutOff && request.Context is IdentifiedCall ? EtcdErrors.TimeoutDueToConnectionLost : EtcdErrors.RequestCanceled;
 
     private EtcdError TimeoutOf(PendingRequest request, RaftNode node, ConfState members)
     {
