@@ -18,7 +18,6 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
     [InlineData(nameof(AcknowledgedBeforeSync), 51UL)]
-    [InlineData(nameof(UnsyncedVote), 1988UL)]
     [InlineData(nameof(AppliedOutOfOrder), 12UL)]
     [InlineData(nameof(LostTombstone), 4UL)]
     [InlineData(nameof(IndexApartFromData), 29UL)]
@@ -32,6 +31,21 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [Trait("Run", "Long")]
     public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first) =>
         RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan.Plain()));
+
+    /// <summary>It shows only if the power fails between a vote and the next entry. So these worlds have many elections, and lose messages.</summary>
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_vote_that_is_not_synced_is_found() => RequireFound(nameof(UnsyncedVote), 1, static (seed, plant) =>
+        Runner.Run(seed, planted: plant, change: static plan => plan.Plain() with
+        {
+            Members = 5,
+            Clients = 1,
+            Faults = [FaultKind.PowerCut, FaultKind.PowerCutOfAll, FaultKind.IsolateLeader, FaultKind.LeaderTransfer, FaultKind.Drop, FaultKind.SlowNetwork],
+            FaultPhase = TimeSpan.FromSeconds(120),
+            Intensity = 2,
+            Imports = [],
+            Archive = null,
+        }));
 
     /// <summary>It shows only in the moment when a cluster shrinks to one member. So these worlds skip the faults, and go straight to the resizing.</summary>
     [Fact]
