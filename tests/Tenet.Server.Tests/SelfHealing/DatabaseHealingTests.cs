@@ -8,6 +8,7 @@ using Tenet.Server.Peers;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.Support;
 using Tenet.Server.Threads;
+using Tenet.State.Members;
 using static Tenet.Server.Tests.SelfHealing.Harm;
 
 namespace Tenet.Server.Tests.SelfHealing;
@@ -405,6 +406,51 @@ public sealed class DatabaseHealingTests
             Assert.Contains($"start {behind.Name} once with --force-new-cluster, which loses the later writes", damaged.Healing.Step.Next, StringComparison.Ordinal);
             Assert.Empty(damaged.Copies);
         }
+    }
+
+    [Fact]
+    public void A_person_is_asked_if_only_a_learner_has_the_latest_writes_and_no_member_can_confirm_them()
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 5, MaxWalFiles = 1 });
+        (ClusterMemberUnderTest first, ClusterMemberUnderTest second, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        (ClusterMemberUnderTest learner, ClusterMember description) = cluster.Newcomer(isLearner: true);
+        Assert.Null(cluster.Change(first, ConfChangeType.AddLearnerNode, description).Error);
+        learner.Start();
+        foreach (ClusterMemberUnderTest member in new[] { first, second })
+        {
+            member.Stop();
+            member.WalSegmentBytes = 2048;
+            member.Start();
+            cluster.Settle();
+        }
+
+        MakeLeader(cluster, first);
+        cluster.Settle();
+        behind.Stop();
+        cluster.PutMany(first, 100);
+        cluster.Put(first, "acknowledged", "yes");
+        cluster.Settle();
+        foreach (ClusterMemberUnderTest damaged in new[] { second, first })
+        {
+            damaged.Stop();
+            Rot(damaged);
+        }
+
+        Array.ForEach([first, second, behind], static voter => voter.Start());
+        cluster.RunFor(TimeSpan.FromSeconds(40));
+        foreach (ClusterMemberUnderTest damaged in new[] { first, second })
+        {
+            Assert.Equal(HealingState.NeedsOperator, damaged.Healing.Step.State);
+            Assert.StartsWith($"only the learner {learner.Name} has a sound database", damaged.Healing.Step.Next, StringComparison.Ordinal);
+            Assert.Contains("start it once with --force-new-cluster", damaged.Healing.Step.Next, StringComparison.Ordinal);
+        }
+
+        Array.ForEach([first, second, behind, learner], static member => member.Stop());
+        learner.Options = learner.Options with { ForceNewCluster = true };
+        learner.Start();
+        cluster.RunUntil(() => learner.State.IsLeader, "it leads alone");
+        Assert.Equal("yes", cluster.Get(learner, "acknowledged"));
+        cluster.Put(learner, "new", "write");
     }
 
     [Fact]

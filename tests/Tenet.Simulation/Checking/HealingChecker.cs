@@ -40,7 +40,7 @@ internal sealed class HealingChecker(World world)
     /// <summary>Times that no automatic step was safe, and the operator did what the log said.</summary>
     public int ByHand { get; set; }
 
-    /// <summary>True if the run has ended early, because only damaged databases have some of the writes.</summary>
+    /// <summary>True if the run has ended early, because only damaged databases or a learner have some of the writes.</summary>
     public bool IsStranded { get; set; }
 
     /// <summary>Looks at the machines from now on, a few times a second.</summary>

@@ -52,13 +52,14 @@ internal sealed partial class World
         return true;
     }
 
-    /// <summary>True if the log of every sound member ends before that of every damaged one begins, and the damaged ones say so.</summary>
+    /// <summary>True if the log of every sound voter ends before that of every damaged one begins, and the damaged ones say so.</summary>
     private bool IsStranded()
     {
+        static bool IsLearner(MemberEngine engine) => engine.Data.Members.Current.Find(engine.Node.Id) is { IsLearner: true };
         MemberEngine[] running = [.. _members.Where(static member => member.IsWanted && member.IsRunning).Select(static member => member.Member!.Engine)];
         MemberEngine[] damaged = [.. running.Where(static engine => engine.Healing.Database.Damage is not null)];
         return damaged.Length > 0 && damaged.Length < running.Length && Array.TrueForAll(damaged, engine => engine.Healing.Step.State == HealingState.NeedsOperator
-            && running.Except(damaged).All(sound => sound.Node.LastIndex < engine.Healing.Database.SnapshotIndex));
+            && running.Except(damaged).All(sound => IsLearner(sound) || sound.Node.LastIndex < engine.Healing.Database.SnapshotIndex));
     }
 
     /// <summary>True if a member has a wrong value, and independent copies with the right one are no majority of those that can start beside it.</summary>

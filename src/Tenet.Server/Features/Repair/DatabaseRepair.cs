@@ -151,6 +151,8 @@ internal sealed class DatabaseRepair(
         if (copies.SpaceAdvice(survey.Of(donor)!.DatabaseBytes, logSegments: 1) is { } space)
             return new HealingStep(HealingState.NeedsOperator, space);
         ClusterMember[] thirds = [.. _witnesses.Others.Where(other => other.Id != donor.Id && !_witnesses.LacksDatabase(other, survey))];
+        if (donor.IsLearner && thirds.Length > 0 && !thirds.Except(fetch.Lagging(survey)).Any())
+            return _lag.StepFor(thirds, survey, donor);
         if (thirds.Length == 0 || thirds.Any(third => survey.Of(third) is not null))
             return null;
         string names = string.Join(" or ", thirds.Select(static third => third.Name));

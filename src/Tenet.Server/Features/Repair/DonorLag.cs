@@ -6,8 +6,8 @@ using Tenet.State.Members;
 namespace Tenet.Server.Features.Repair;
 
 /// <summary>
-/// Watches the sound members while all their databases are older than this member's log. A leader usually brings them up to date. If only damaged
-/// databases have the writes in between, none can.
+/// Watches the sound voters while all their databases are older than this member's log. A leader usually brings them up to date. If only damaged
+/// databases or a learner have the writes in between, none can.
 /// </summary>
 internal sealed class DonorLag(LocalMember member, HealingStatus healing, string restoreAdvice, Witnesses witnesses)
 {
@@ -17,17 +17,29 @@ internal sealed class DonorLag(LocalMember member, HealingStatus healing, string
     private ulong _applied;
     private long _unchangedSince = member.Clock.GetTimestamp();
 
+    /// <param name="lagging">The members with a sound database that this member's log does not continue.</param>
+    /// <param name="survey">The members' standings.</param>
+    /// <param name="learner">A learner with a newer database, which only those members could confirm. It cannot lead, so it is no help to them.</param>
     /// <returns>What this member waits for; null if no member lags.</returns>
-    public HealingStep? StepFor(IReadOnlyList<ClusterMember> lagging, PeerSurvey survey)
+    public HealingStep? StepFor(IReadOnlyList<ClusterMember> lagging, PeerSurvey survey, ClusterMember? learner = null)
     {
         if (lagging.MaxBy(other => survey.Of(other)!.AppliedIndex) is not { } newest)
             return null;
         ulong applied = survey.Of(newest)!.AppliedIndex!.Value;
-        bool mayGetHelp = witnesses.Others.Except(lagging).Any(other => !witnesses.LacksDatabase(other, survey));
+        bool mayGetHelp = learner is null && witnesses.Others.Except(lagging).Any(other => !witnesses.LacksDatabase(other, survey));
         if (mayGetHelp || applied != _applied)
             (_applied, _unchangedSince) = (applied, member.Clock.GetTimestamp());
         if (member.Clock.GetElapsedTime(_unchangedSince) < PatienceInElections * member.Options.ElectionTimeout)
             return new HealingStep(HealingState.FetchingDatabase, $"waiting for {newest.Name} to catch up: its database is older than this member's log");
+        if (learner is not null)
+        {
+            return new HealingStep(
+                HealingState.NeedsOperator,
+                $"only the learner {learner.Name} has a sound database with the latest writes, and {newest.Name} is too far behind to confirm it. "
+                + $"Stop all members, and keep a copy of their data directories. If {learner.Name} is a standby, run 'tenet take-over' there. "
+                + "Otherwise start it once with --force-new-cluster. Then add the others again with empty directories");
+        }
+
         return new HealingStep(
             HealingState.NeedsOperator,
             $"the sound database of {newest.Name} lacks at least {healing.Database.SnapshotIndex - applied} entries that only damaged databases have. "
