@@ -69,8 +69,9 @@ internal sealed class OutcomeChecker(SimProcess process)
             return;
         CallEvent? excuse = ExcuseSince(startedAt);
 
-        // A write with an ID can be repeated elsewhere, so it need not wait at a member without a leader.
-        bool mayEndEarly = call.Write is not null && status == EtcdErrors.TimeoutDueToConnectionLost && (isCancelled || _leaderlessAt >= startedAt);
+        // A write with an ID can be repeated elsewhere, so it need not wait at a member without a leader. A paused one has had no turn since the call.
+        bool wasLeaderless = !_hadLeader || _leaderlessAt >= startedAt;
+        bool mayEndEarly = call.Write is not null && status == EtcdErrors.TimeoutDueToConnectionLost && (isCancelled || wasLeaderless);
         bool isEarly = isTimeout && !mayEndEarly && Now - startedAt < process.Machine.Options.RequestTimeout.Ticks;
 
         // A cancelled call may have spent its time in the admission, waiting for space. Its proposal is judged after each turn, from its own start.
