@@ -192,7 +192,7 @@ public sealed class PeerTransport : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };
 
-    // Nothing reaches a leader that was removed. Only a bound proposal can then go to its successor.
+    // Nothing reaches a leader that was removed. Only a bound proposal can then go to its successor. A new leader's first message makes it a remote.
     bool IPeerTransport.TakesBoundProposals(ulong memberId) => Find(memberId)?.TakesBoundProposals ?? FindRemote(memberId) is null;
 
     ClockOffset? IPeerTransport.ClockOf(ulong memberId) => Find(memberId)?.Clock;

@@ -250,8 +250,8 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         byte[] head = _heads.For(path, Bound(options), token, options.RequiresLeader, options.WriteId?.Ticket);
         if (options.WriteId is not { } write)
             return connection.TryStart(head, frame, bytesMax);
-        Span<byte> room = stackalloc byte[512];
-        return connection.TryStart(RequestHeads.WithId(head, write, room), frame, bytesMax);
+        Span<byte> buffer = stackalloc byte[512];
+        return connection.TryStart(RequestHeads.WithId(head, write, buffer), frame, bytesMax);
     }
 
     private async ValueTask<TResponse> ReadOnlyMessageAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, UnaryExchange exchange, CancellationToken stop)

@@ -33,6 +33,8 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     /// <summary>The channel for the next call.</summary>
     public Channel Channel => _channel;
 
+    public TicketSource Tickets { get; } = new();
+
     /// <summary>The time before which a failed endpoint is not probed, in <see cref="ClockReading.Milliseconds"/>.</summary>
     public long RestsUntil => Volatile.Read(ref _restsUntil);
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Tenet.Client.Calls;
 using Tenet.Protocol.Calls;
@@ -23,13 +22,12 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
 
     private static readonly ClientMethod<TicketRequest, TicketResponse> s_method = ClientMethod.Of(Routes.Ticket);
 
-    private readonly ConcurrentDictionary<RoutedEndpoint, Source> _sources = new();
     private Ticket? _newest;
 
     /// <summary>Gets the ticket for a write at this endpoint, or null for etcd's method. False if the endpoint must be asked first.</summary>
     public bool TryGet(RoutedEndpoint endpoint, CallOptions options, string? token, out string? ticket)
     {
-        Source source = SourceOf(endpoint);
+        TicketSource source = endpoint.Tickets;
         ticket = null;
         long now = time.Milliseconds();
         long dueAt;
@@ -42,7 +40,7 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
         else
             return false;
         if (now >= dueAt)
-            _ = Ask(source, options, token, out _);
+            _ = Ask(endpoint, options, token, out _);
         return true;
     }
 
@@ -50,15 +48,14 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
     public async Task<(string? Ticket, CallException? Failure)> AskAsync(RoutedEndpoint endpoint, CallOptions options, string? token, CancellationToken cancellation)
     {
         // A write with little time keeps most of it.
-        TimeSpan patience = options.Timeout is { } left && left > TimeSpan.Zero && left < 2 * limit ? left / 4 : Timeout.InfiniteTimeSpan;
-        Source source = SourceOf(endpoint);
+        TimeSpan timeout = options.Timeout is { } left && left > TimeSpan.Zero && left < 2 * limit ? left / 4 : Timeout.InfiniteTimeSpan;
         try
         {
-            (string? Ticket, CallException? Failure) answer = await Ask(source, options, token, out bool isShared).WaitAsync(patience, time, cancellation).ConfigureAwait(false);
+            (string? Ticket, CallException? Failure) answer = await Ask(endpoint, options, token, out bool isShared).WaitAsync(timeout, time, cancellation).ConfigureAwait(false);
 
             // A proxy's callers have different credentials.
             if (isShared && answer.Failure is { } failure && FailureKinds.IsAboutUser(failure))
-                return await FetchAsync(source, options, token).WaitAsync(patience, time, cancellation).ConfigureAwait(false);
+                return await FetchAsync(endpoint, options, token).WaitAsync(timeout, time, cancellation).ConfigureAwait(false);
             return answer;
         }
         catch (TimeoutException)
@@ -75,13 +72,11 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
     }
 
     /// <summary>Lets an endpoint get etcd's methods, and asks it again after this time.</summary>
-    public void Avoid(RoutedEndpoint endpoint, long milliseconds) => SourceOf(endpoint).Refusal = new(time.Milliseconds() + milliseconds, endpoint.Channel.ConnectedAt);
+    public void Avoid(RoutedEndpoint endpoint, long milliseconds) => endpoint.Tickets.Refusal = new(time.Milliseconds() + milliseconds, endpoint.Channel.ConnectedAt);
 
     private static bool IsWellFormed(string ticket) => ticket.Length is > 0 and <= CharactersMax && !ticket.AsSpan().ContainsAnyExceptInRange('!', '~');
 
-    private Source SourceOf(RoutedEndpoint endpoint) => _sources.GetOrAdd(endpoint, static endpoint => new Source(endpoint));
-
-    private Ticket? Usable(Source source, long now)
+    private Ticket? Usable(TicketSource source, long now)
     {
         if (!source.HasGiven || source.Refusal is not null || Volatile.Read(ref _newest) is not { } newest)
             return null;
@@ -89,74 +84,57 @@ internal sealed class WriteTickets(EndpointPool pool, TimeSpan limit, TimeProvid
     }
 
     /// <summary>An endpoint has one question at a time.</summary>
-    private Task<(string? Ticket, CallException? Failure)> Ask(Source source, CallOptions options, string? token, out bool isShared)
+    private Task<(string? Ticket, CallException? Failure)> Ask(RoutedEndpoint endpoint, CallOptions options, string? token, out bool isShared)
     {
+        TicketSource source = endpoint.Tickets;
         lock (source.Lock)
         {
             isShared = source.Question is { IsCompleted: false };
-            return isShared ? source.Question! : source.Question = Task.Run(() => FetchAsync(source, options, token));
+            return isShared ? source.Question! : source.Question = Task.Run(() => FetchAsync(endpoint, options, token));
         }
     }
 
-    private async Task<(string? Ticket, CallException? Failure)> FetchAsync(Source source, CallOptions options, string? token)
+    private async Task<(string? Ticket, CallException? Failure)> FetchAsync(RoutedEndpoint endpoint, CallOptions options, string? token)
     {
         // It serves many writes, so it is no part of this one's trace.
         Activity.Current = null;
         CallOptions own = new() { Timeout = limit, Metadata = [.. options.Metadata.Where(static pair => pair.Key != CallMetadata.RequireLeader.Key)] };
-        (long askedAt, long connectedAt, Epoch? epoch) = (time.Milliseconds(), source.Endpoint.Channel.ConnectedAt, pool.History?.Current);
+        (long askedAt, long connectedAt, Epoch? epoch) = (time.Milliseconds(), endpoint.Channel.ConnectedAt, pool.History?.Current);
         try
         {
-            string text = (await source.Endpoint.Channel.UnaryAsync(s_method, new TicketRequest(), own, token, CancellationToken.None).ConfigureAwait(false)).Ticket;
+            string text = (await endpoint.Channel.UnaryAsync(s_method, new TicketRequest(), own, token, CancellationToken.None).ConfigureAwait(false)).Ticket;
             if (!IsWellFormed(text))
             {
-                Avoid(source.Endpoint, text.Length == 0 ? FreshMilliseconds : OldMilliseconds);
+                Avoid(endpoint, text.Length == 0 ? FreshMilliseconds : OldMilliseconds);
                 return default;
             }
 
             // The answer of a member that was frozen must not replace a newer ticket.
             if (Volatile.Read(ref _newest) is not { } newest || newest.AskedAt <= askedAt)
                 Volatile.Write(ref _newest, new Ticket(text, askedAt, epoch));
-            (source.HasGiven, source.Refusal) = (true, null);
+            (endpoint.Tickets.HasGiven, endpoint.Tickets.Refusal) = (true, null);
             return (text, null);
         }
         catch (CallException failure)
         {
             // A broken connection says nothing about the next one.
-            if (source.Endpoint.Channel.ConnectedAt == connectedAt)
-                Record(source, failure);
+            if (endpoint.Channel.ConnectedAt == connectedAt)
+                Record(endpoint, failure);
             return (null, failure);
         }
     }
 
-    private void Record(Source source, CallException failure)
+    private void Record(RoutedEndpoint endpoint, CallException failure)
     {
         if (FailureKinds.IsAboutUser(failure))
             return;
 
         // A member that is full or overloaded says RESOURCE_EXHAUSTED.
         if (!FailureKinds.IsTemporary(failure) && failure.Code != StatusCode.ResourceExhausted)
-            Avoid(source.Endpoint, OldMilliseconds);
-        else if (Usable(source, time.Milliseconds()) is null)
-            Avoid(source.Endpoint, FreshMilliseconds);
+            Avoid(endpoint, OldMilliseconds);
+        else if (Usable(endpoint.Tickets, time.Milliseconds()) is null)
+            Avoid(endpoint, FreshMilliseconds);
     }
 
     private sealed record Ticket(string Text, long AskedAt, Epoch? Epoch);
-
-    private sealed record Refusal(long Until, long ConnectedAt);
-
-    private sealed class Source(RoutedEndpoint endpoint)
-    {
-        private volatile Refusal? _refusal;
-
-        public RoutedEndpoint Endpoint => endpoint;
-
-        public Lock Lock { get; } = new();
-
-        public bool HasGiven { get; set; }
-
-        /// <summary>Null if it has given a ticket since its last one.</summary>
-        public Refusal? Refusal { get => _refusal; set => _refusal = value; }
-
-        public Task<(string? Ticket, CallException? Failure)>? Question { get; set; }
-    }
 }

@@ -17,7 +17,7 @@ internal sealed partial class Counter(string caller, string key, StruckMember? m
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(30);
 
     /// <summary>A call that takes longer stays open beside the next one, so that the next fault need not wait for etcd's timeout.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(700);
+    private static readonly TimeSpan NextCallAfter = TimeSpan.FromMilliseconds(700);
 
     private static long s_marks;
 
@@ -41,7 +41,7 @@ internal sealed partial class Counter(string caller, string key, StruckMember? m
         while (!stop.IsCancellationRequested)
         {
             open.Add(CallAsync($"call-{Interlocked.Increment(ref s_marks)}-end"));
-            await (open.Count < OpenMax ? Task.WhenAny(open[^1], Task.Delay(Patience, CancellationToken.None)) : Task.WhenAny(open));
+            await (open.Count < OpenMax ? Task.WhenAny(open[^1], Task.Delay(NextCallAfter, CancellationToken.None)) : Task.WhenAny(open));
             await Task.Delay(Pause, CancellationToken.None);
             await Task.WhenAll(open.Where(static call => call.IsFaulted));
             open.RemoveAll(static call => call.IsCompletedSuccessfully);

@@ -21,12 +21,12 @@ internal sealed class RequestHeads(Uri root)
         return TraceContext.Current is { } trace ? [.. block, .. Field("traceparent", trace.Parent), .. trace.State is null ? [] : Field("tracestate", trace.State)] : block;
     }
 
-    /// <summary>Adds a write's ID to a block that has its ticket. The result is in the room if it fits.</summary>
-    public static ReadOnlySpan<byte> WithId(byte[] block, WriteId write, Span<byte> room)
+    /// <summary>Adds a write's ID to a block that has its ticket. The result is in the buffer if it fits.</summary>
+    public static ReadOnlySpan<byte> WithId(byte[] block, WriteId write, Span<byte> buffer)
     {
         ReadOnlySpan<byte> repeat = write.IsRepeat ? s_repeat : default;
         int length = block.Length + repeat.Length + s_id.Length;
-        Span<byte> whole = length <= room.Length ? room[..length] : new byte[length];
+        Span<byte> whole = length <= buffer.Length ? buffer[..length] : new byte[length];
         block.CopyTo(whole);
         repeat.CopyTo(whole[block.Length..]);
         s_id.CopyTo(whole[^s_id.Length..]);
