@@ -16,11 +16,15 @@ internal sealed class MajorityChecker(World world)
     /// <summary>Since when each machine has followed a leader with a sound majority.</summary>
     private readonly Dictionary<SimMember, long> _servedSince = [];
 
+    /// <summary>Other voters make another majority, which may have been sound only for a moment.</summary>
+    private ulong[] _voters = [];
+
     public void Begin()
     {
         world.After(_interval, Begin);
         SimMember? leader = world.Leader();
         bool isSound = leader is not null && HasSoundMajority(leader);
+        _voters = leader is null ? [] : VotersOf(leader);
         foreach (SimMember machine in world.Members)
         {
             if (isSound && Follows(machine, leader!))
@@ -46,13 +50,16 @@ internal sealed class MajorityChecker(World world)
         return state.Term == leading.Term && (machine == leader || leading.Fitness.Successors.Any(voter => voter.Id == machine.MemberId && voter.Answers));
     }
 
+    private static ulong[] VotersOf(SimMember leader) =>
+        [.. leader.Member!.Engine.Data.Members.Current.Members.Where(static member => !member.IsLearner).Select(static member => (ulong)member.Id)];
+
     private bool IsSound(SimMember machine) => machine is { DiskBytes: long.MaxValue, HasFullDisk: false, Frozen: Volumes.None, SlowTurns: 0, Member.Engine.State.Fitness.Stall: null }
         && machine.DiskTimeMax == world.Plan.DiskTime.Max;
 
     private bool HasSoundMajority(SimMember leader)
     {
-        ulong[] voters = [.. leader.Member!.Engine.Data.Members.Current.Members.Where(static member => !member.IsLearner).Select(static member => (ulong)member.Id)];
-        return 2 * world.Members.Count(machine => voters.Contains(machine.MemberId) && Follows(machine, leader) && IsSound(machine)) > voters.Length;
+        ulong[] voters = VotersOf(leader);
+        return voters.SequenceEqual(_voters) && 2 * world.Members.Count(machine => voters.Contains(machine.MemberId) && Follows(machine, leader) && IsSound(machine)) > voters.Length;
     }
 
     /// <summary>A machine that has changed since the last look does not count.</summary>
