@@ -27,6 +27,7 @@ internal sealed class OutcomeChecker(SimProcess process)
     private long _snapshotAt = long.MinValue;
     private long _leaderlessAt = long.MinValue;
     private long _besideOlderAt = long.MinValue;
+    private long _waitedForSpaceAt = long.MinValue;
 
     /// <summary>The last time at which the process was served for long enough, and when that service began.</summary>
     private (long Since, long Until) _served;
@@ -47,6 +48,8 @@ internal sealed class OutcomeChecker(SimProcess process)
         long now = Now;
         _service.Look(now);
         NoteLeader(now);
+        if (Engine.Space.Waits.Length > 0)
+            _waitedForSpaceAt = now;
         if (now - _service.Enough < _service.Since)
             return;
         _served = (_service.Since, now);
@@ -74,8 +77,8 @@ internal sealed class OutcomeChecker(SimProcess process)
         bool mayEndEarly = call.Write is not null && status == EtcdErrors.TimeoutDueToConnectionLost && (isCancelled || wasLeaderless);
         bool isEarly = isTimeout && !mayEndEarly && Now - startedAt < process.Machine.Options.RequestTimeout.Ticks;
 
-        // A cancelled call may have spent its time in the admission, waiting for space. Its proposal is judged after each turn, from its own start.
-        long served = _served.Until - Math.Max(_served.Since, startedAt);
+        // A call may have spent its time in the admission, waiting for space. Its proposal is judged after each turn, from its own start.
+        long served = _served.Until - Math.Max(_served.Since, Math.Max(startedAt, _waitedForSpaceAt));
         if (excuse is null && (isEarly || (isTimeout && served > _service.Enough)))
             Fail($"ends {call.Path} after {Seconds(Now - startedAt)}, of which it was served for {Seconds(Math.Max(served, 0))}: {status!.Message}");
         Counts.Add(excuse ?? CallEvent.UnknownWithoutService, call.Write is null);

@@ -63,7 +63,8 @@ internal sealed class SpaceMeter(LocalMember member, IEngineView state, MemberDa
     /// <summary>What a compaction has kept, and cannot free before the next write. It must not keep that write out.</summary>
     public long ExemptPageBytes => data.Store.IsFullyCompacted ? PagesOf(data.Store.KeptDeletions()) : 0;
 
-    private SpaceWait[] Waits
+    /// <summary>What writes wait for at this moment.</summary>
+    public SpaceWait[] Waits
     {
         get
         {
