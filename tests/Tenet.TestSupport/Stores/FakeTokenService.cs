@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Collections.Concurrent;
 using System.Text;
 
@@ -21,7 +20,10 @@ internal sealed class FakeTokenService(TestPair? tls = null) : FakeServer(tls)
     {
         long begin = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 60;
         string claims = $$"""{"aud":"https://storage.azure.com","iss":"https://sts.windows.net/t/","iat":{{begin}},"nbf":{{begin}},"exp":{{end.ToUnixTimeSeconds()}},"jti":"{{Guid.NewGuid()}}"}""";
-        return string.Join('.', new[] { """{"alg":"RS256","typ":"JWT"}""", claims, "unsigned" }.Select(static part => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(part))));
+        return string.Join('.', new[] { """{"alg":"RS256","typ":"JWT"}""", claims, "unsigned" }.Select(Base64Url));
+
+        // The client's tests also run on .NET 8, which has no such encoder.
+        static string Base64Url(string part) => Convert.ToBase64String(Encoding.UTF8.GetBytes(part)).TrimEnd('=').Replace('+', '-').Replace('/', '_');
     }
 
     /// <summary>Each service writes the time of expiry in its own way.</summary>
