@@ -100,6 +100,27 @@ public sealed class WriteIdTests
     }
 
     [Fact]
+    public void The_time_of_a_freeze_does_not_count_as_time_without_a_leader()
+    {
+        // In one of these runs, the first tick after the freeze is the one that gives up the leader.
+        for (int ticks = 0; ; ticks++)
+        {
+            TestCluster cluster = TestCluster.Started();
+            ClusterMemberUnderTest frozen = cluster.FollowerOf(cluster.Leader);
+            string ticket = Ticket(cluster, frozen);
+            cluster.Network.Connects = (from, to) => from != frozen.Id && to != frozen.Id;
+            Task<PutResponse> put = Put(frozen, Attempt(ticket));
+            cluster.RunFor(ticks * TestMember.Options.HeartbeatInterval);
+            if (frozen.State.Lead == 0)
+                return;
+            frozen.Stalled = ["consensus"];
+            cluster.RunFor(2 * TestMember.Options.ElectionTimeout);
+            (frozen.Stalled, cluster.Network.Connects) = ([], static (_, _) => true);
+            Assert.Equal(2, cluster.Run(put).Header.Revision);
+        }
+    }
+
+    [Fact]
     public void A_new_leader_knows_the_IDs_that_it_has_not_applied_yet()
     {
         TestCluster cluster = TestCluster.Started();

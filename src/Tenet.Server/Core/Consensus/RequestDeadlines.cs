@@ -13,19 +13,20 @@ internal sealed class RequestDeadlines(LocalMember member, EngineState state, IP
     private readonly List<PendingRequest> _overdue = [];
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.RequestTimeout);
     private readonly long _electionTime = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
-    private long _ledAt = member.Clock.GetTimestamp();
+
+    /// <summary>The first tick without a leader. The last one with a leader may lie before a freeze, which says nothing about the leader.</summary>
+    private long? _leaderlessSince;
 
     /// <summary>Refuses requests that have timed out or were cancelled.</summary>
     public void RefuseOverdue(long now, RaftNode node, ConfState members)
     {
-        if (node.Lead != 0)
-            _ledAt = now;
+        _leaderlessSince = node.Lead == 0 ? _leaderlessSince ?? now : null;
         if (pending.Count == 0)
             return;
         long oldest = now - _timeout;
 
         // A write with an ID can be repeated at a member that has a leader, so it does not wait here for longer than an election takes.
-        bool isCutOff = now - _ledAt > _electionTime / 2;
+        bool isCutOff = now - _leaderlessSince >= _electionTime / 2;
         pending.FindOverdue(oldest, withIds: isCutOff, _overdue);
         foreach (PendingRequest request in _overdue)
         {
