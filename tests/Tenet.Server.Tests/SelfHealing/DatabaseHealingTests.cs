@@ -408,8 +408,10 @@ public sealed class DatabaseHealingTests
         }
     }
 
-    [Fact]
-    public void A_person_is_asked_if_only_a_learner_has_the_latest_writes_and_no_member_can_confirm_them()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_person_is_asked_if_only_a_learner_has_the_latest_writes_and_no_member_can_confirm_them(bool isSecondDown)
     {
         TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 5, MaxWalFiles = 1 });
         (ClusterMemberUnderTest first, ClusterMemberUnderTest second, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
@@ -436,16 +438,17 @@ public sealed class DatabaseHealingTests
             Rot(damaged);
         }
 
-        Array.ForEach([first, second, behind], static voter => voter.Start());
+        ClusterMemberUnderTest[] repairing = isSecondDown ? [first] : [first, second];
+        Array.ForEach([.. repairing, behind], static voter => voter.Start());
         cluster.RunFor(TimeSpan.FromSeconds(40));
-        foreach (ClusterMemberUnderTest damaged in new[] { first, second })
+        foreach (ClusterMemberUnderTest damaged in repairing)
         {
             Assert.Equal(HealingState.NeedsOperator, damaged.Healing.Step.State);
-            Assert.StartsWith($"only the learner {learner.Name} has a sound database", damaged.Healing.Step.Next, StringComparison.Ordinal);
+            Assert.Contains($"only the learner {learner.Name} has a sound database", damaged.Healing.Step.Next, StringComparison.Ordinal);
             Assert.Contains("start it once with --force-new-cluster", damaged.Healing.Step.Next, StringComparison.Ordinal);
         }
 
-        Array.ForEach([first, second, behind, learner], static member => member.Stop());
+        Array.ForEach([.. repairing, behind, learner], static member => member.Stop());
         learner.Options = learner.Options with { ForceNewCluster = true };
         learner.Start();
         cluster.RunUntil(() => learner.State.IsLeader, "it leads alone");

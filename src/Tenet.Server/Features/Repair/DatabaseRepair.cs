@@ -151,9 +151,10 @@ internal sealed class DatabaseRepair(
         if (copies.SpaceAdvice(survey.Of(donor)!.DatabaseBytes, logSegments: 1) is { } space)
             return new HealingStep(HealingState.NeedsOperator, space);
         ClusterMember[] thirds = [.. _witnesses.Others.Where(other => other.Id != donor.Id && !_witnesses.LacksDatabase(other, survey))];
-        if (donor.IsLearner && thirds.Length > 0 && !thirds.Except(fetch.Lagging(survey)).Any())
-            return _lag.StepFor(thirds, survey, donor);
-        if (thirds.Length == 0 || thirds.Any(third => survey.Of(third) is not null))
+        ClusterMember[] answering = [.. thirds.Where(third => survey.Of(third) is not null)];
+        if (donor.IsLearner && answering.Length > 0 && !answering.Except(fetch.Lagging(survey)).Any())
+            return _lag.StepFor(answering, survey, donor);
+        if (thirds.Length == 0 || answering.Length > 0)
             return null;
         string names = string.Join(" or ", thirds.Select(static third => third.Name));
         string advice = member.Clock.GetElapsedTime(_startedAt) < ConnectingTime ? "" : $". If that member is gone for good, run 'tenetctl member remove {thirds[0].HexId}'";

@@ -35,9 +35,9 @@ internal sealed class DonorLag(LocalMember member, HealingStatus healing, string
         {
             return new HealingStep(
                 HealingState.NeedsOperator,
-                $"only the learner {learner.Name} has a sound database with the latest writes, and {newest.Name} is too far behind to confirm it. "
-                + $"Stop all members, and keep a copy of their data directories. If {learner.Name} is a standby, run 'tenet take-over' there. "
-                + "Otherwise start it once with --force-new-cluster. Then add the others again with empty directories");
+                $"of the members that answer, only the learner {learner.Name} has a sound database with the latest writes, and {newest.Name} is too far behind to confirm it. "
+                + "Start any voter that is down and has its data. If there is none, stop all members, and keep a copy of their data directories. "
+                + $"If {learner.Name} is a standby, run 'tenet take-over' there. Otherwise start it once with --force-new-cluster. Then add the others again with empty directories");
         }
 
         return new HealingStep(
