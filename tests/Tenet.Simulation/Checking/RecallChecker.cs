@@ -33,12 +33,14 @@ internal sealed class RecallChecker(SimProcess process)
             Fail($"has lost a result whose history is there, and whose user may read it: {write}");
     }
 
-    /// <summary>A full table drops its older half. A member with a damaged database skips entries.</summary>
+    /// <summary>A full table drops its older half. A member with a damaged database skips entries. One without markers knows no ticket.</summary>
     private bool MayHaveForgotten(ulong ticketIndex)
     {
-        long outcomesMax = _world.Plan.Calls.OutcomesMax ?? process.Member!.Engine.Data.Memory.Plan.OutcomeBytes / WriteOutcomes.EntryBytes;
+        if (process.Member!.Engine.State.History.Markers.Count == 0)
+            return true;
+        long outcomesMax = _world.Plan.Calls.OutcomesMax ?? process.Member.Engine.Data.Memory.Plan.OutcomeBytes / WriteOutcomes.EntryBytes;
         bool hasSwitchedAuth = Reference.AuthSince(ticketIndex).Any(auth => auth.IsOn != Reference.Auth.IsOn);
-        return ticketIndex < _skippedIndex || hasSwitchedAuth || Reference.Once.WritesAfter(ticketIndex) > outcomesMax / 2 || process.Member!.Engine.Healing.Database.Damage is not null;
+        return ticketIndex < _skippedIndex || hasSwitchedAuth || Reference.Once.WritesAfter(ticketIndex) > outcomesMax / 2 || process.Member.Engine.Healing.Database.Damage is not null;
     }
 
     private void Fail(string message) => _world.Fail(new Violation(CheckerNames.KnownOutcomes, $"{process.Machine.Name} {message}"));
