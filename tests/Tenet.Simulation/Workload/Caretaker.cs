@@ -40,8 +40,8 @@ internal sealed class Caretaker(World world, ClientPort port, SeededRandom rando
         while (!world.Load.IsStopping)
         {
             await world.Delay(random.NextDouble() * TimeSpan.FromSeconds(2));
-            foreach (SimMember damaged in world.Members.Where(NeedsSpaceToHeal))
-                damaged.EnlargeDisk();
+            foreach (SimMember asking in world.Members.Where(each => NeedsSpaceToHeal(each) || NeedsSpaceToCatchUp(each)))
+                asking.EnlargeDisk();
             (SimMember? machine, _refusing) = (_refusing, null);
             if (!IsAway && machine is not null)
                 await HelpAsync(machine);
@@ -50,6 +50,8 @@ internal sealed class Caretaker(World world, ClientPort port, SeededRandom rando
 
     private static bool NeedsSpaceToHeal(SimMember machine) => machine is { Injury.WasEverStruck: true, HasFullDisk: false }
         && (machine.Member?.Engine.Healing.Step.ToString() ?? machine.LastFailure).Contains("enlarge the volume", StringComparison.OrdinalIgnoreCase);
+
+    private bool NeedsSpaceToCatchUp(SimMember machine) => world.FaultMix.IsOver && machine.LastSnapshotFailure.Contains("enlarge the volume", StringComparison.Ordinal);
 
     private async Task HelpAsync(SimMember refusing)
     {

@@ -52,6 +52,9 @@ internal sealed class SimMember
     /// <summary>The size of that disk.</summary>
     public long DiskBytes { get; private set; }
 
+    /// <summary>Why it could not take a leader's snapshot; empty if it has taken one since.</summary>
+    public string LastSnapshotFailure { get; set; } = "";
+
     /// <summary>True while a fault takes the space of one of its disks.</summary>
     public bool HasFullDisk => Disk.CapacityBytes != DiskBytes || Disks.Log is { CapacityBytes: < long.MaxValue };
 

@@ -89,6 +89,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         if (_ended)
             return;
         _world.Trace.Add(_world.Now, TraceKind.Snapshot, to.Name, (long)snapshot.Message.Snapshot.Index, 0, "is there");
+        to.LastSnapshotFailure = "";
         _target!.Recall.Skips(snapshot.Message.Snapshot.Index);
         _incoming.Dispose();
         _incoming = null;
@@ -105,6 +106,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         catch (Exception failure) when (failure is IOException or Protocol.Errors.RefusalException)
         {
             _world.Trace.Add(_world.Now, TraceKind.Snapshot, to.Name, 0, 0, failure.Message);
+            to.LastSnapshotFailure = failure.Message;
             BreakOff();
         }
     }

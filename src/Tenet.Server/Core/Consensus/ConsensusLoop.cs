@@ -504,7 +504,7 @@ internal sealed class ConsensusLoop : ISharedTurn
                     // Only while there is something to apply, which makes space. Entries that are not committed may need further ones.
                     break;
                 case Proposal proposal when _state.IsLogCrowded:
-                    // To their senders, large entries are lost messages.
+                    // To their senders, large entries are lost messages. They get no receipt meanwhile, so they do not send them again.
                     if (Admission.SmallEntriesOf(proposal) is { } small)
                         _proposals.Step(small, now);
                     break;
