@@ -33,7 +33,7 @@ public sealed partial class WriteAheadLog
 
         DurableDirectory.Create(files, directory);
         WriteAheadLog log = new(files, directory, options, metadata, [], checksum: 0);
-        IFile file = log._next.TakeFirst();
+        (IFile file, log._zeros) = log._next.TakeFirst();
         Segment first = new(file, directory, new SegmentName(0, 0));
         try
         {
@@ -258,6 +258,7 @@ public sealed partial class WriteAheadLog
         // The new end is aligned to a frame: an incomplete frame would look torn at the next start.
         tail.File.Preallocate(tail.Length / RecordEncoder.FrameAlignment * RecordEncoder.FrameAlignment);
         _position = position;
+        _zeros = new ZeroFill(tail.File);
         if (position == 0)
         {
             AppendHeader();

@@ -12,7 +12,7 @@ namespace Tenet.Wal;
 /// was saved when <see cref="Save"/> returned survives a power failure, and recovery always returns a prefix of what was saved.
 /// </summary>
 /// <remarks>
-/// Only one thread at a time may use it, except for <see cref="PrepareNextSegment"/>. After a failed write or sync it refuses all further
+/// Only one thread at a time may use it, except for the calls that prepare the next segment. After a failed write or sync it refuses all further
 /// operations, because the content of the disk is unknown until the log is opened again.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -24,6 +24,12 @@ public sealed partial class WriteAheadLog : IDisposable
     // Larger batches are written in several steps.
     private const int WriteBytesMax = 1024 * 1024;
 
+    // Where no zeros lie ahead, as in the segment of a start, one sync writes so many for the following ones.
+    private const int FillBytes = 256 * 1024;
+
+    // The next segment gets zeros a little faster than this one gets records, so it has all when it is needed.
+    private const double FillLead = 1.1;
+
     private static readonly TimeSpan SlowSync = TimeSpan.FromSeconds(1);
 
     private readonly IFileSystem _files;
@@ -32,9 +38,11 @@ public sealed partial class WriteAheadLog : IDisposable
     private readonly byte[] _metadata;
     private readonly RecordEncoder _encoder;
     private readonly NextSegment _next;
+    private readonly AppendRate _rate;
 
     // The locked segments in order. The last one is being appended to.
     private readonly List<Segment> _segments;
+    private ZeroFill? _zeros;
     private long _position;
     private bool _hasUnsyncedBytes;
     private HardState _hardState;
@@ -52,6 +60,7 @@ public sealed partial class WriteAheadLog : IDisposable
         _segments = segments;
         _encoder = new RecordEncoder(checksum);
         _next = new NextSegment(files, directory, options.SegmentBytes);
+        _rate = new AppendRate(options.Time);
     }
 
     /// <summary>The index of the last entry, or of a later snapshot. The next saved entry may have at most this index plus one.</summary>
@@ -65,6 +74,8 @@ public sealed partial class WriteAheadLog : IDisposable
 
     /// <summary>The used share of the present segment. Any thread.</summary>
     internal double SegmentFill => (double)Volatile.Read(ref _position) / _options.SegmentBytes;
+
+    private bool WantsZeros => !_options.UnsafeNoFsync && !_rate.IsHigh;
 
     /// <summary>
     /// Appends entries and then the hard state. They are durable afterwards if there are entries, or if term or vote have changed. A new
@@ -147,6 +158,10 @@ public sealed partial class WriteAheadLog : IDisposable
     /// </exception>
     public void PrepareNextSegment() => _next.Prepare();
 
+    /// <summary>Writes one step of zeros into the next segment, if that is due (<see cref="ZeroFill"/>). Any thread that may wait for the disk.</summary>
+    /// <returns>False if there was nothing to do.</returns>
+    internal bool TryFillNextSegment() => WantsZeros && _next.TryFill(upTo: (long)(FillLead * Volatile.Read(ref _position)));
+
     /// <inheritdoc cref="NextSegment.RemoveLeftovers"/>
     internal void RemoveLeftovers() => _next.RemoveLeftovers();
 
@@ -207,7 +222,7 @@ public sealed partial class WriteAheadLog : IDisposable
         SyncTail();
 
         SegmentName name = new(_segments[^1].Name.Sequence + 1, _lastIndex + 1);
-        IFile file = _next.Take();
+        (IFile file, _zeros) = _next.Take();
         Segment segment = new(file, _directory, name);
         _segments.Add(segment);
         _position = 0;
@@ -229,6 +244,8 @@ public sealed partial class WriteAheadLog : IDisposable
     private void FlushAndSync()
     {
         Flush();
+        if (_hasUnsyncedBytes && _position > _zeros!.End && WantsZeros)
+            _zeros.Write(_position, FillBytes, sends: false);
         SyncTail();
     }
 
@@ -240,6 +257,7 @@ public sealed partial class WriteAheadLog : IDisposable
         long started = _options.Time.GetTimestamp();
         _segments[^1].File.Write(_encoder.Bytes, _position);
         _position += count;
+        _rate.Add(count);
         _hasUnsyncedBytes = true;
         _encoder.Clear();
         _options.Observer?.Written(count, _options.Time.GetElapsedTime(started));

@@ -15,14 +15,16 @@ public class CrashTests
     private const long SegmentBytes = 2048;
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    public void Nothing_acknowledged_is_lost_whenever_the_power_goes(ulong seed)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    public void Nothing_acknowledged_is_lost_whenever_the_power_goes(ulong seed, bool writesZeros)
     {
         SeededRandom random = new(seed);
-        SimFileSystem disk = NewDisk();
+        SimFileSystem disk = NewDisk(writesZeros);
         History history = new();
         Crashes crashes = new(disk, history, random.Fork());
         disk.Faults = crashes;
@@ -33,6 +35,8 @@ public class CrashTests
         {
             if (random.Chance(0.2))
                 log.PrepareNextSegment();
+            if (writesZeros && random.Chance(0.5))
+                log.TryFillNextSegment();
             history.Step(log, random);
             if (random.Chance(0.1))
             {

@@ -12,9 +12,9 @@ internal static class TestLog
 
     public static readonly byte[] Metadata = "who I am"u8.ToArray();
 
-    public static SimFileSystem NewDisk()
+    public static SimFileSystem NewDisk(bool overwritesInPlace = false)
     {
-        SimFileSystem disk = new();
+        SimFileSystem disk = new() { OverwritesInPlace = overwritesInPlace };
         disk.CreateDirectory("/data/member");
         disk.MakeDurable();
         return disk;

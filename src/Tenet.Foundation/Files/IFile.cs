@@ -13,6 +13,9 @@ public interface IFile : IDisposable
     /// <summary>True if it is known that the file has no name left, and that nobody else has it open. Only then can nobody miss its content.</summary>
     internal bool IsLastReference => false;
 
+    /// <summary>True if it is known that a write to a block that was written before changes no extent. Copy-on-write file systems always change one.</summary>
+    internal bool OverwritesInPlace => false;
+
     /// <summary>Reads until <paramref name="buffer"/> is full or the file ends.</summary>
     /// <returns>Bytes read; fewer than asked only at the end of the file.</returns>
     int Read(Span<byte> buffer, long offset);
@@ -28,6 +31,9 @@ public interface IFile : IDisposable
 
     /// <summary>Makes the content durable, and the metadata that is needed to read it (fdatasync).</summary>
     void SyncData();
+
+    /// <inheritdoc cref="Posix.TryWriteBehind"/>
+    internal bool TryWriteBehind() => false;
 
     /// <summary>Makes content and metadata durable (fsync).</summary>
     void Sync();

@@ -20,7 +20,7 @@ public static class LargeFiles
         file.Write(bytes, offset);
         if (!Completes(StepBytes, offset, bytes.Length))
             return;
-        bool isUnderWay = file is OsFile real && real.TryWriteBehind();
+        bool isUnderWay = file.TryWriteBehind();
         if (!isUnderWay || Completes(SyncBytes, offset, bytes.Length))
             file.SyncData();
     }
@@ -29,8 +29,8 @@ public static class LargeFiles
     internal static void WriteBehind(this IFile file, ReadOnlySpan<byte> bytes, long offset)
     {
         file.Write(bytes, offset);
-        if (Completes(StepBytes, offset, bytes.Length) && file is OsFile real)
-            _ = real.TryWriteBehind();
+        if (Completes(StepBytes, offset, bytes.Length))
+            _ = file.TryWriteBehind();
     }
 
     private static bool Completes(long step, long offset, int length) => offset / step != (offset + length) / step;

@@ -12,6 +12,8 @@ internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess acce
 
     bool IFile.IsLastReference => OperatingSystem.IsLinux() && Posix.HasNoName(handle) && Posix.IsOpenOnlyHere(handle);
 
+    bool IFile.OverwritesInPlace => OperatingSystem.IsLinux() && VolumeSpace.IsExtOrXfs(handle);
+
     public int Read(Span<byte> buffer, long offset)
     {
         int total = 0;
@@ -44,8 +46,7 @@ internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess acce
             Posix.SyncData(handle, path);
     }
 
-    /// <inheritdoc cref="Posix.TryWriteBehind"/>
-    public bool TryWriteBehind() => Posix.TryWriteBehind(handle, path);
+    bool IFile.TryWriteBehind() => Posix.TryWriteBehind(handle, path);
 
     public void Sync()
     {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Tenet.Foundation.Files;
 
@@ -10,6 +11,8 @@ internal readonly partial record struct VolumeSpace(long Size, long Used, long F
 {
     /// <summary>The type of ext2, ext3 and ext4.</summary>
     private const nint ExtMagic = 0xEF53;
+
+    private const nint XfsMagic = 0x58465342;
 
     /// <summary>ext4 keeps so many blocks from root too, and at most a fiftieth of all.</summary>
     private const long ExtOwnBlocks = 4096;
@@ -38,6 +41,13 @@ internal readonly partial record struct VolumeSpace(long Size, long Used, long F
         }
     }
 
+    /// <summary>True if the file lies on one of these file systems (Linux).</summary>
+    public static unsafe bool IsExtOrXfs(SafeFileHandle file)
+    {
+        nint* facts = stackalloc nint[StatfsWords];
+        return fstatfs(file, facts) == 0 && facts[0] is ExtMagic or XfsMagic;
+    }
+
     /// <summary>ext4 keeps 5 % for root. What other file systems hold back is their own, or belongs to a server's root.</summary>
     private static unsafe long FreeForRoot(string directory, long size, long unused)
     {
@@ -61,4 +71,7 @@ internal readonly partial record struct VolumeSpace(long Size, long Used, long F
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial int statfs(string path, nint* facts);
+
+    [LibraryImport("libc")]
+    private static unsafe partial int fstatfs(SafeFileHandle file, nint* facts);
 }

@@ -8,12 +8,16 @@ namespace Tenet.Wal.Segments;
 /// </summary>
 /// <remarks>
 /// The lock is held while the file is created. If the appending thread needs it at that moment, it waits only for the rest of what it would
-/// otherwise do itself.
+/// otherwise do itself. It is also held for each step of zeros, so none is written after the file is taken.
 /// </remarks>
 internal sealed class NextSegment(IFileSystem files, string directory, long bytes) : IDisposable
 {
+    /// <summary>A sync of the log may wait for one step: a millisecond on an ordinary cloud volume.</summary>
+    private const int FillStepBytes = 128 * 1024;
+
     private readonly Lock _gate = new();
     private IFile? _file;
+    private ZeroFill? _zeros;
     private int _made;
     private bool _closed;
 
@@ -40,19 +44,32 @@ internal sealed class NextSegment(IFileSystem files, string directory, long byte
         }
     }
 
+    /// <summary>Writes one step of zeros, unless the file has them up to this offset.</summary>
+    /// <returns>False if there was nothing to do.</returns>
+    public bool TryFill(long upTo)
+    {
+        lock (_gate)
+        {
+            if (_file is null || _zeros!.IsFinished || _zeros.End >= upTo)
+                return false;
+            _zeros.Write(_zeros.End, FillStepBytes, sends: true);
+            return true;
+        }
+    }
+
     /// <summary>Returns the file, and creates it if necessary. The caller renames it.</summary>
-    public IFile Take()
+    public (IFile File, ZeroFill Zeros) Take()
     {
         lock (_gate)
         {
             IFile file = _file ?? Make();
             _file = null;
-            return file;
+            return (file, _zeros!);
         }
     }
 
     /// <summary>Creates the file of a new log's first segment, so that the one after it is <c>0.tmp</c>, as in etcd. The caller renames it.</summary>
-    public IFile TakeFirst()
+    public (IFile File, ZeroFill Zeros) TakeFirst()
     {
         _made = 1;
         return Take();
@@ -79,6 +96,7 @@ internal sealed class NextSegment(IFileSystem files, string directory, long byte
         try
         {
             file.Preallocate(bytes);
+            _zeros = new ZeroFill(file);
             _made++;
             return file;
         }

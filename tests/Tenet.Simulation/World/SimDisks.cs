@@ -22,7 +22,9 @@ internal sealed record SimDisks(SimFileSystem Data, SimFileSystem? Log) : IFileS
     {
         SimFileSystem? log = hasLogDisk ? new() : null;
         log?.Mount(LogMount);
-        return new SimDisks(new SimFileSystem(), log);
+
+        // So a log gets zeros ahead of it, unless it has a disk of its own.
+        return new SimDisks(new SimFileSystem { OverwritesInPlace = true }, log);
     }
 
     public static Volumes VolumeOf(string path) => path.StartsWith(LogMount, StringComparison.Ordinal) ? Volumes.Log : Volumes.Data;

@@ -19,6 +19,8 @@ internal sealed class SimFile(SimFileSystem files, SimFileNode node, string path
     /// <summary>This disk has no hard links, and no other programs.</summary>
     bool IFile.IsLastReference => true;
 
+    bool IFile.OverwritesInPlace => files.OverwritesInPlace;
+
     public int Read(Span<byte> buffer, long offset)
     {
         ThrowIfClosed();
@@ -55,6 +57,12 @@ internal sealed class SimFile(SimFileSystem files, SimFileNode node, string path
     }
 
     public void SyncData() => Sync(DiskOperation.SyncData);
+
+    bool IFile.TryWriteBehind()
+    {
+        files.WritingBehind?.Invoke(path);
+        return false;
+    }
 
     public void Sync() => Sync(DiskOperation.Sync);
 

@@ -40,6 +40,12 @@ public sealed class SimFileSystem : IFileSystem
     /// <summary>What the files of other programs take of the volume. It is no part of <see cref="CapacityBytes"/>.</summary>
     internal long ForeignBytes { get; set; }
 
+    /// <summary>What its files say for <see cref="IFile.OverwritesInPlace"/>.</summary>
+    internal bool OverwritesInPlace { get; init; }
+
+    /// <summary>Gets the path of each file for which <see cref="IFile.TryWriteBehind"/> is called. That does nothing else here.</summary>
+    internal Action<string>? WritingBehind { get; set; }
+
     /// <summary>The space used by files that have a name, in bytes.</summary>
     public long OccupiedBytes
     {
@@ -81,7 +87,7 @@ public sealed class SimFileSystem : IFileSystem
 
             var root = (SimDirectory)Visit(_root);
             root.MakeDurable();
-            return new SimFileSystem(root) { CapacityBytes = CapacityBytes, ForeignBytes = ForeignBytes };
+            return new SimFileSystem(root) { CapacityBytes = CapacityBytes, ForeignBytes = ForeignBytes, OverwritesInPlace = OverwritesInPlace };
         }
     }
 
@@ -109,7 +115,7 @@ public sealed class SimFileSystem : IFileSystem
 
             SimDirectory? CopyDirectory(SimDirectory? directory) => directory is null ? null : (SimDirectory)Copy(directory);
 
-            SimFileSystem clone = new((SimDirectory)Copy(_root)) { CapacityBytes = CapacityBytes, ForeignBytes = ForeignBytes };
+            SimFileSystem clone = new((SimDirectory)Copy(_root)) { CapacityBytes = CapacityBytes, ForeignBytes = ForeignBytes, OverwritesInPlace = OverwritesInPlace };
             foreach (DirectoryChange change in _pending)
             {
                 SimNode? node = change.Node is null ? null : Copy(change.Node);

@@ -22,11 +22,15 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     /// <summary>The shortest pause between two steps that free space: on some disks each freed block causes a discard command.</summary>
     private static readonly TimeSpan ShortenRest = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>The shortest pause between two steps of zeros for the next segment.</summary>
+    private static readonly TimeSpan FillRest = TimeSpan.FromMilliseconds(10);
+
     private readonly long _shortenRest = environment.Clock.TimestampsOf(ShortenRest);
     private readonly long _interval = environment.Clock.TimestampsOf(Interval);
     private long _nextAt = environment.Clock.GetTimestamp();
     private long _prepareAgainAt = long.MinValue;
     private long _shortenAt;
+    private long _fillAt = long.MaxValue;
     private long _measureAt = environment.Clock.GetTimestamp();
 
     /// <summary>How full the present segment was when the next one found no space; null if it did.</summary>
@@ -34,12 +38,12 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
 
     public string Name => "purge";
 
-    public long WakeAt => unlinked.IsEmpty ? _measureAt : Math.Min(_shortenAt, _measureAt);
+    public long WakeAt => Math.Min(_fillAt, unlinked.IsEmpty ? _measureAt : Math.Min(_shortenAt, _measureAt));
 
     public bool RunTurn()
     {
         long now = environment.Clock.GetTimestamp();
-        bool worked = Shorten(now);
+        bool worked = Shorten(now) || Fill(now);
         bool needsSegment = log.NeedsNextSegment && (_fillAtLastTry is not { } fill || Math.Abs(log.SegmentFill - fill) > RetryFill);
         if (now < _measureAt && !needsSegment)
             return worked;
@@ -50,6 +54,7 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
             PurgeFiles(now);
         _fillAtLastTry = log.NeedsNextSegment && !TryPrepareSegment(now) ? log.SegmentFill : null;
         space.Publish(isFreeing: !unlinked.IsEmpty);
+        _fillAt = _fillAt == long.MaxValue ? now : _fillAt;
         _measureAt = now + environment.Clock.TimestampsOf(space.IsTight ? TightInterval : MeasureInterval);
         return true;
     }
@@ -83,6 +88,17 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
             environment.Log.Warn("failed to preallocate a log segment", new LogField("error", failure));
             return false;
         }
+    }
+
+    private bool Fill(long now)
+    {
+        if (now < _fillAt)
+            return false;
+        _fillAt = long.MaxValue;
+        if (!log.TryFillNextSegment())
+            return false;
+        _fillAt = environment.Clock.GetTimestamp() + environment.Clock.TimestampsOf(FillRest);
+        return true;
     }
 
     private bool Shorten(long now)
