@@ -58,6 +58,7 @@ public sealed class Applier
         _store = store;
         _kv = kv;
         _lessor = lessor;
+        store.OnLeasesAttached();
         _alarms = alarms;
         _members = members;
         _auth = auth;
@@ -160,6 +161,7 @@ public sealed class Applier
 
         _store.Replace(receivedPath, restore);
         _lessor.Replace(leases);
+        _store.OnLeasesAttached();
         _alarms.Replace(alarms);
         _members.Replace(members);
         if (documented is not null)

@@ -149,7 +149,7 @@ public sealed partial class MvccStore
         }
     }
 
-    private static void Walk(IndexCursor cursor, in RangeQuery query, RangeFindings findings)
+    private void Walk(IndexCursor cursor, in RangeQuery query, RangeFindings findings)
     {
         for (; cursor.MoveNext(); findings.Visited++)
         {
@@ -159,17 +159,22 @@ public sealed partial class MvccStore
                 return;
             }
 
-            if (cursor.Entry.TryGetBefore(query.Before, out KeyVersion version) && query.Filter.Accepts(version))
+            if (!cursor.Entry.TryGetBefore(query.Before, out KeyVersion version) || !query.Filter.Accepts(version))
+                continue;
+            if (query.WithLeases)
+                AddWithLease(findings, cursor.Key, version, cursor.Entry.Newest);
+            else
                 findings.Add(version, query.WithKeys ? cursor.Key : [], query.WithDetails, query.WithKeys);
         }
     }
 
     // Leaves are linked only forwards, so each is found from the root. A slice ends between leaves, and may find more keys than its limit.
-    private static void WalkBack(KeyIndex index, in RangeQuery query, RangeFindings findings)
+    private void WalkBack(KeyIndex index, in RangeQuery query, RangeFindings findings)
     {
+        LeafKeyReader keys = new();
         for (KeyRange rest = query.Range; !rest.IsEmpty;)
         {
-            if (findings.Visited >= SliceKeys || (query.Limit > 0 && findings.Count >= query.Limit))
+            if (findings.Visited >= SliceKeys || findings.KeyBytes >= SliceKeyBytes || (query.Limit > 0 && findings.Count >= query.Limit))
             {
                 findings.Next = rest.End.ToArray();
                 return;
@@ -179,7 +184,12 @@ public sealed partial class MvccStore
             (int start, int end) = leaf.PlacesOf(rest);
             for (int i = end - 1; i >= start; i--)
             {
-                if (leaf[i].TryGetBefore(query.Before, out KeyVersion version) && query.Filter.Accepts(version))
+                if (!leaf[i].TryGetBefore(query.Before, out KeyVersion version) || !query.Filter.Accepts(version))
+                    continue;
+                keys.Restart();
+                if (query.WithLeases)
+                    AddWithLease(findings, keys.KeyAt(leaf, i), version, leaf[i].Newest);
+                else
                     findings.Add(version, key: [], withDetails: false, withKey: false);
             }
 
@@ -187,6 +197,11 @@ public sealed partial class MvccStore
             rest = rest.Until(lowerBound);
         }
     }
+
+    // A write changes the index before it changes the key's lease, and is visible after both. So while the index is locked, the lease of a key whose
+    // newest change is visible is the one in that record.
+    private void AddWithLease(RangeFindings findings, ReadOnlySpan<byte> key, in KeyVersion version, Revision newest) =>
+        findings.Add(version, key, withDetails: true, withKey: true, _areLeasesAttached && version.Modified == newest ? _leases.LeaseOf(key) : null);
 }
 
 /// <summary>The result of <see cref="MvccStore.FindNow"/>.</summary>

@@ -39,6 +39,7 @@ public sealed partial class MvccStore
     private void Take(HistoryRestore restore)
     {
         Volatile.Write(ref _index, restore.Index);
+        (_areLeasesAttached, _namesMissingLease) = (false, restore.NamesMissingLease);
         Volatile.Write(ref _prunedBytes, 0);
         _backend.Keep(restore.Records);
         _prefixes = new CountedPrefixes(this, _prefixes.All.Select(static counted => counted.Quota), earlier: null);

@@ -27,6 +27,10 @@ public sealed partial class MvccStore : IDisposable
     private readonly RevisionPins _pins = new();
     private readonly MvccWrite _write;
     private volatile CountedPrefixes _prefixes;
+
+    /// <summary>True while <see cref="_leases"/> has exactly the leases that the newest records name.</summary>
+    private volatile bool _areLeasesAttached;
+    private bool _namesMissingLease;
     private long _currentRevision;
     private long _compactRevision;
 
@@ -105,6 +109,12 @@ public sealed partial class MvccStore : IDisposable
         store.Take(restore);
         return store;
     }
+
+    /// <summary>
+    /// Says that the attachments are those of this index, and may be asked by any thread. It holds until the store is replaced. An older etcd can leave
+    /// a key whose lease is gone; lists of keys then go on reading records.
+    /// </summary>
+    internal void OnLeasesAttached() => _areLeasesAttached = !_namesMissingLease;
 
     /// <summary>Starts a write transaction; dispose it to end it. Apply thread, one at a time.</summary>
     public MvccWrite BeginWrite()

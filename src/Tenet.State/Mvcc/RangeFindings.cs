@@ -32,7 +32,10 @@ internal sealed class RangeFindings : IDisposable
     public KeyValueFields FieldsAt(int index) =>
         new() { Key = KeyAt(index), CreateRevision = _details[index].CreateRevision, ModRevision = _revisions[index].Main, Version = _details[index].Version };
 
-    public void Add(in KeyVersion version, ReadOnlySpan<byte> key, bool withDetails, bool withKey)
+    /// <summary>The lease of a collected key; null if only its record has it.</summary>
+    public long? LeaseAt(int index) => _details[index].Lease;
+
+    public void Add(in KeyVersion version, ReadOnlySpan<byte> key, bool withDetails, bool withKey, long? lease = null)
     {
         if (Count == _revisions.Length)
             Grow(ref _revisions, Count + 1, Count);
@@ -50,7 +53,7 @@ internal sealed class RangeFindings : IDisposable
                 _keysEnd += key.Length;
             }
 
-            _details[Count] = new Details(version.CreateRevision, version.Version, offset, withKey ? key.Length : 0);
+            _details[Count] = new Details(version.CreateRevision, version.Version, offset, withKey ? key.Length : 0, lease);
         }
 
         Count++;
@@ -79,5 +82,5 @@ internal sealed class RangeFindings : IDisposable
         array = [];
     }
 
-    private readonly record struct Details(long CreateRevision, long Version, int KeyOffset, int KeyLength);
+    private readonly record struct Details(long CreateRevision, long Version, int KeyOffset, int KeyLength, long? Lease);
 }

@@ -13,7 +13,7 @@ internal ref struct RangeQuery
     /// <summary>The maximum number of keys to find; 0 for all of the slice.</summary>
     public long Limit;
 
-    /// <summary>True to begin at the end of the range. Only revisions are collected then.</summary>
+    /// <summary>True to begin at the end of the range.</summary>
     public bool IsDescending;
 
     /// <summary>True to collect create revisions and versions.</summary>
@@ -21,6 +21,9 @@ internal ref struct RangeQuery
 
     /// <summary>True to collect the keys.</summary>
     public bool WithKeys;
+
+    /// <summary>True to collect the keys, with the leases that are known without a record.</summary>
+    public bool WithLeases;
 
     /// <summary>The limits of revisions that keys must pass.</summary>
     public RevisionFilter Filter;

@@ -72,9 +72,16 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
         return _isDescending ? all.Until(next) : all.From(next);
     }
 
-    private RangeFindings FindSlice(PinnedView? view, byte[]? next, long limit, bool withDetails) => store.FindSlice(
-        view,
-        new RangeQuery { Range = Rest(next), Before = before, Limit = limit, Filter = RevisionFilter.Of(request), WithDetails = withDetails, IsDescending = _isDescending });
+    private RangeFindings FindSlice(PinnedView? view, byte[]? next, long limit, bool withDetails) => store.FindSlice(view, new RangeQuery
+    {
+        Range = Rest(next),
+        Before = before,
+        Limit = limit,
+        Filter = RevisionFilter.Of(request),
+        WithDetails = withDetails,
+        WithLeases = request is { KeysOnly: true, SortTarget: SortTarget.Key },
+        IsDescending = _isDescending,
+    });
 
     /// <summary>Counts the range, or the keys by which a known range is larger.</summary>
     private IEnumerable<ReadStep> Count(PinnedView? view)
@@ -139,20 +146,33 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
                 continue;
             }
 
-            // A range of keys only needs the record too, because the index has no leases. So a step counts what it reads.
-            ReadOnlySpan<byte> record = Load(read, findings.RevisionAt(i));
+            // A step counts what it reads, which for a list of keys may be more than it sends.
             long length = sink.Length;
-            RangeReader.AddRecord(sink, request, record);
+            ReadOnlySpan<byte> record = AddFound(sink, read, findings, i);
             bytes += Math.Max(record.Length, sink.Length - length);
             _usualBytes = 1 + bytes / (i + 1);
             if (bytes >= sink.StepBytesMax && i + 1 < findings.Count)
             {
-                ReadOnlySpan<byte> key = store.KeyOf(record, findings.RevisionAt(i));
+                ReadOnlySpan<byte> key = request.KeysOnly ? findings.KeyAt(i) : store.KeyOf(record, findings.RevisionAt(i));
                 return _isDescending ? key.ToArray() : After(key);
             }
         }
 
         return findings.Next;
+    }
+
+    /// <returns>The record; empty if none was needed.</returns>
+    private ReadOnlySpan<byte> AddFound(RecordSink sink, BackendRead read, RangeFindings findings, int index)
+    {
+        if (request.KeysOnly && findings.LeaseAt(index) is { } lease)
+        {
+            sink.Add(findings.FieldsAt(index) with { Lease = lease });
+            return [];
+        }
+
+        ReadOnlySpan<byte> record = Load(read, findings.RevisionAt(index));
+        RangeReader.AddRecord(sink, request, record);
+        return record;
     }
 
     private ReadOnlySpan<byte> Load(BackendRead read, Revision revision)

@@ -18,6 +18,8 @@ internal sealed class StoreMetrics(MetricRegistry registry)
 
     private readonly Gauge _putBytes = registry.Gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put since the start.");
 
+    public double Reads => _ranges.Value;
+
     /// <summary>Adds the operations of one store transaction.</summary>
     public void Add(in OperationCounts counts)
     {

@@ -30,6 +30,9 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner, Re
     /// <summary>The last accepted compaction; −1 if there was none.</summary>
     public long ScheduledCompaction { get; private set; } = -1;
 
+    /// <summary>True if <see cref="AttachLeases"/> has skipped a key.</summary>
+    public bool NamesMissingLease { get; private set; }
+
     private long LeafBytes => _shards.Sum(static shard => shard.LeafBytes);
 
     public void Run()
@@ -47,7 +50,7 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner, Re
     public void AttachLeases(ILeaseAttachments leases)
     {
         foreach (IndexShard shard in _shards)
-            shard.Leased.MoveTo(leases);
+            NamesMissingLease |= !shard.Leased.MoveTo(leases);
     }
 
     private void RestoreRecords(HistorySummaries summaries)

@@ -24,16 +24,21 @@ internal sealed class LeasedKeys
         Bytes += (_leases.Count - before) * BytesOf(key.Length);
     }
 
-    public void MoveTo(ILeaseAttachments leases)
+    /// <returns>False if a key names a lease that does not exist.</returns>
+    public bool MoveTo(ILeaseAttachments leases)
     {
+        bool areAttached = true;
+
         // The lessor copies each key. Both sets together would need more memory than the member had when it accepted them.
         while (_leases.Count > 0)
         {
             foreach ((byte[] key, long lease) in _leases.Take(AttachedAtOnce).ToArray())
             {
-                leases.Attach(lease, key);
+                areAttached &= leases.Attach(lease, key);
                 _leases.Remove(key);
             }
         }
+
+        return areAttached;
     }
 }
