@@ -207,7 +207,9 @@ public sealed record MemberOptions
     public int CompactionBatchLimit { get; init; } = 1_000;
 
     /// <summary>Rest between two steps of a compaction.</summary>
-    public TimeSpan CompactionSleepInterval { get; init; } = TimeSpan.FromMilliseconds(10);
+    public TimeSpan CompactionSleepInterval { get; init; } = DefaultCompactionSleepInterval;
+
+    internal static TimeSpan DefaultCompactionSleepInterval => TimeSpan.FromMilliseconds(10);
 
     /// <summary>Write down the remaining time of long leases from time to time (etcd's feature gate LeaseCheckpoint).</summary>
     public bool LeaseCheckpoints { get; init; }

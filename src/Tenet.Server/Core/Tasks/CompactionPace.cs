@@ -4,7 +4,7 @@ using Tenet.Server.Requests;
 namespace Tenet.Server.Tasks;
 
 /// <summary>Sizes the steps of a compaction and the rests between them, by the space that is left and by the load. Belongs to the <see cref="CompactionLoop"/>.</summary>
-internal sealed class CompactionPace(MemberOptions options, MemberData data, SpaceMeter meter, BackendCommits commits)
+internal sealed class CompactionPace(MemberOptions options, MemberData data, SpaceMeter meter, BackendCommits commits, ClientActivity clients)
 {
     /// <summary>A compaction that has time deletes this many times fewer records in a step, so that its commits stay small beside the fsyncs of the log.</summary>
     private const int GentleFactor = 16;
@@ -28,13 +28,16 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     /// <summary>True if the next step has to wait for a commit.</summary>
     public bool AwaitsCommit => !_committed.IsCompleted;
 
-    /// <summary>It is short when writes are about to wait.</summary>
-    public TimeSpan Rest => meter.IsShort ? options.CompactionSleepInterval / HurryFactor : options.CompactionSleepInterval;
+    /// <summary>It is short when writes are about to wait, or when nobody needs it. It is never zero, because a step may only wait for a reader.</summary>
+    public TimeSpan Rest => meter.IsShort || IsAlone ? options.CompactionSleepInterval / HurryFactor : options.CompactionSleepInterval;
 
     /// <summary>The most keys or records of a step. A tiny batch must not keep writes out for minutes.</summary>
     public int BatchLimit => Math.Max(meter.IsShort ? HurriedBatchMin : 1, options.CompactionBatchLimit);
 
-    private bool HasTime => data.Compactions.IsLastOfUpkeep && meter is { HasUpkeep: true, IsShort: false } && !meter.Decide().IsCompactionUrgent;
+    /// <summary>A user who has asked for longer rests gets them, with or without clients.</summary>
+    private bool IsAlone => options.CompactionSleepInterval <= MemberOptions.DefaultCompactionSleepInterval && clients.IsIdle();
+
+    private bool HasTime => !IsAlone && data.Compactions.IsLastOfUpkeep && meter is { HasUpkeep: true, IsShort: false } && !meter.Decide().IsCompactionUrgent;
 
     /// <summary>To delete a record, a commit writes its page again with its neighbours. The old page is free only afterwards.</summary>
     private long RecordsPerCommit

@@ -11,8 +11,8 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// Defragments the backend's file while the member serves. It copies in steps and pauses after each for twice the step's duration, so that the disk and
-/// a processor are free most of the time. The pause grows while syncs of the log are slow. Finally it switches to the new file (see
-/// <see cref="BackendDefragmentation"/>).
+/// a processor are free most of the time. The pause grows while syncs of the log are slow. Without clients, steps are larger and have no pauses.
+/// Finally it switches to the new file (see <see cref="BackendDefragmentation"/>).
 /// </summary>
 /// <remarks>
 /// It starts when no compaction has work to do, and compactions wait for its end. It pauses while a database is sent to a follower, which is
@@ -24,6 +24,9 @@ internal sealed class DefragmentationLoop(
 {
     /// <summary>Bytes in one step: what a sync of the log may have to wait for.</summary>
     private const long StepBytes = 256 << 10;
+
+    /// <summary>Each step syncs twice, so small ones waste the disk. The first client who comes may wait for one of these.</summary>
+    private const long IdleStepBytes = 4 << 20;
 
     /// <summary>The longest rest between two steps, so that it ends in a reasonable time even on a slow disk.</summary>
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(250);
@@ -52,6 +55,8 @@ internal sealed class DefragmentationLoop(
 
     /// <summary>Called on the fresh file, before any compaction has made gaps in it.</summary>
     public required Action Switched { get; init; }
+
+    public required ClientActivity Clients { get; init; }
 
     /// <summary>Asks for a defragmentation that begins after this call.</summary>
     public DefragmentationDemand Demand(bool isOptional = false)
@@ -91,7 +96,7 @@ internal sealed class DefragmentationLoop(
         }
 
         long ended = member.Clock.GetTimestamp();
-        _rest = RestAfter(ended - now, slows);
+        _rest = Clients.IsIdle() ? 0 : RestAfter(ended - now, slows);
         _nextAt = ended + _rest;
         return true;
     }
@@ -154,7 +159,7 @@ internal sealed class DefragmentationLoop(
     {
         if (backend.SendsUnderWay > 0)
             return false;
-        if (!current.IsObsolete && current.Step(stepRecords, StepBytes))
+        if (!current.IsObsolete && Step(current))
             return true;
         long pausedAt = member.Clock.GetTimestamp();
         if (!current.Switch())
@@ -168,6 +173,12 @@ internal sealed class DefragmentationLoop(
         LogEnd(pause);
         End(null);
         return true;
+    }
+
+    private bool Step(BackendDefragmentation current)
+    {
+        long bytes = Clients.IsIdle() ? Math.Max(StepBytes, current.StepThatFits(IdleStepBytes)) : StepBytes;
+        return current.Step((int)Math.Min(stepRecords * (bytes / StepBytes), int.MaxValue), bytes);
     }
 
     private void LogEnd(TimeSpan pause)

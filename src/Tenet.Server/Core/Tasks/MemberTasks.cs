@@ -39,12 +39,13 @@ internal sealed class MemberTasks
             member, healing.Database.ReportDamage, environment.Completions, environment.DefragmentStepRecords, data.Store, data.Backend, defragmenting.Signal)
         {
             Switched = space.OnDefragmented,
+            Clients = new ClientActivity(member, state),
         };
         defragmenting.Add(Defragmentation);
 
         Leases = new LeaseClock(member, state, data.Lessor, requests.Proposals);
         state.LeaseExpiry.IsOverdue = Leases.IsOverdue;
-        CompactionPace pace = new(member.Options, data, space, requests.Commits);
+        CompactionPace pace = new(member.Options, data, space, requests.Commits, new ClientActivity(member, state));
         Compaction = new CompactionLoop(member, healing, environment.Completions, data.Store, data.Backend, pace, Timers.Signal, inboxes.ApplySignal.Set);
         Versions = new VersionLoop(
             member, state, healing, environment.Files, environment.Peers, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, Timers.Signal);
