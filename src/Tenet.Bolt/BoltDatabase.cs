@@ -298,7 +298,7 @@ public sealed class BoltDatabase : IDisposable
     }
 
     /// <summary>Makes a commit durable, in the order of docs/spec/storage.md 4.7: growth, pages, sync, meta, sync.</summary>
-    internal void Store(in Meta meta, DirtyPages pages, PageMap? map)
+    internal void Store(in Meta meta, DirtyPages pages, PageMap? map, Func<bool>? hasTime)
     {
         Meta before = _newest.Meta;
         if (meta.HighWater > before.HighWater)
@@ -308,9 +308,10 @@ public sealed class BoltDatabase : IDisposable
         }
 
         _pageWriter.Begin(_file);
-        pages.WriteTo(_pageWriter, _verified);
+        WriteSteps? steps = hasTime is null || _noSync ? null : new(_file, _options.Now, hasTime);
+        pages.WriteTo(_pageWriter, _verified, steps);
         _pageWriter.Flush();
-        TimeSpan pagesTime = TimedSync();
+        TimeSpan pagesTime = TimedSync() + (steps?.LongestWait ?? default);
 
         int slot = (int)(meta.TxId % 2);
         Span<byte> page = _pageWriter.Take(PageSize);

@@ -33,6 +33,9 @@ public sealed class BoltWriteTransaction : BoltReadTransaction
     /// <summary>16 bytes to commit together with a <see cref="PageMap"/>; null to commit neither. Not for a file that stores bbolt's list of free pages.</summary>
     internal byte[]? Note { get; set; }
 
+    /// <summary>While this says true, the commit leaves the disk to others (<see cref="WriteSteps"/>).</summary>
+    internal Func<bool>? HasTime { get; set; }
+
     /// <summary>Creates a top-level bucket.</summary>
     /// <exception cref="InvalidOperationException">The bucket exists.</exception>
     public BoltBucket CreateBucket(ReadOnlySpan<byte> name) => Root.CreateBucket(name);
@@ -67,7 +70,7 @@ public sealed class BoltWriteTransaction : BoltReadTransaction
                 HighWater = pages.HighWater,
                 TxId = TxId,
             };
-            Database.Store(meta, pages, map);
+            Database.Store(meta, pages, map, HasTime);
             Database.Publish(meta, pages.Extended, map);
             Database.LastCommit = new BoltCommitTimes(
                 pages.Merging, Stopwatch.GetElapsedTime(startedAt, placedAt) - pages.Merging, Stopwatch.GetElapsedTime(placedAt));

@@ -54,6 +54,36 @@ public sealed class QuietCommitTests
         Assert.Equal(Status(member).RaftAppliedIndex, StoredIndex(member));
     }
 
+    [Theory]
+    [InlineData(15_000, true)]
+    [InlineData(100_000, false)]
+    public void Pages_go_to_the_disk_in_steps_unless_writes_come_fast(int valueBytes, bool hasSteps)
+    {
+        using TestMember member = Settled();
+        int steps = 0;
+        member.Disk.WritingBehind = _ => steps++;
+        for (int i = 0; i < 200; i++)
+        {
+            member.Put($"k{i}", new string('x', valueBytes));
+            member.RunFor(TimeSpan.FromMilliseconds(5));
+        }
+
+        Assert.InRange(StoredIndex(member), 100UL, 210UL);
+        Assert.InRange(steps, hasSteps ? 20 : 0, hasSteps ? 40 : 0);
+    }
+
+    [Fact]
+    public void A_commit_that_somebody_waits_for_has_no_steps()
+    {
+        using TestMember member = Settled(static options => options with { BackendBatchInterval = TimeSpan.FromSeconds(5) });
+        int steps = 0;
+        member.Disk.WritingBehind = _ => steps++;
+        member.Put("a", new string('x', 1_000_000));
+        member.RunFor(TimeSpan.FromSeconds(1));
+        member.Run(member.Member.Engine.Requests.Commits.CommitAsync());
+        Assert.Equal((Status(member).RaftAppliedIndex, 0), (StoredIndex(member), steps));
+    }
+
     [Fact]
     public void Status_and_quota_count_what_waits_for_its_commit()
     {

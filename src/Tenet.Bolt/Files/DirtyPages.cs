@@ -63,7 +63,7 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
     }
 
     /// <summary>Writes all pages in ascending order.</summary>
-    public void WriteTo(SequentialPageWriter writer, VerifiedPages verified)
+    public void WriteTo(SequentialPageWriter writer, VerifiedPages verified, WriteSteps? steps)
     {
         _pages.Sort(static (left, right) => left.Id.CompareTo(right.Id));
         foreach (DirtyPage page in _pages)
@@ -79,6 +79,7 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
             // Linux caches a large write in one large folio, and later treats all of it as dirty when one of its pages is reused.
             if (page.To - page.From <= LargeRecordsMax)
                 writer.Flush();
+            steps?.Add(writer, (long)page.Id * pageSize);
         }
     }
 

@@ -219,6 +219,9 @@ public sealed partial class Backend : IDisposable
             CommitNeedsGate(batch);
     }
 
+    /// <summary>Says that somebody waits for the commit of the sealed batch. Any thread.</summary>
+    internal void HurryCommit() => Volatile.Read(ref _sealed)?.HasTime = false;
+
     /// <summary>
     /// Seals and commits everything on the caller's thread, which must be the apply thread (recovery, shutdown, forced commits).
     /// </summary>
@@ -443,6 +446,7 @@ public sealed partial class Backend : IDisposable
         _checkpoint?.Add(_database, batch.View);
         using BoltWriteTransaction transaction = _database.BeginWrite();
         transaction.Note = _checkpoint?.Note;
+        transaction.HasTime = () => batch.HasTime;
         WriteHistory(transaction, batch.View);
         for (int i = 0; i < BucketNames.Count; i++)
         {

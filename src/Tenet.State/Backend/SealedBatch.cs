@@ -6,6 +6,8 @@ namespace Tenet.State.Backends;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SealedBatch
 {
+    private volatile bool _hasTime;
+
     internal SealedBatch(BatchView view, int operations, EntryId lastApplied)
     {
         View = view;
@@ -30,6 +32,13 @@ public sealed class SealedBatch
 
     /// <summary>The file's bytes in use when the batch was sealed.</summary>
     internal long InUseBefore { get; init; }
+
+    /// <summary>True while nobody waits for its commit. Any thread.</summary>
+    internal bool HasTime
+    {
+        get => _hasTime;
+        set => _hasTime = value;
+    }
 
     internal bool IsCommitted { get; set; }
 }

@@ -424,16 +424,18 @@ internal sealed partial class ApplyLoop : ISharedTurn
     /// <summary>Hands the batch to the commit loop when it is old or large enough, or somebody asked for it.</summary>
     private bool Seal()
     {
-        if (IsCommitUnderWay)
-            return false;
         bool snapshotDue = _retention.IsSnapshotDue(_state.AppliedIndex);
         bool forFollowers = CanSendSnapshots;
         bool demanded = snapshotDue || forFollowers || _commitWaiters.Count > 0;
         if (!demanded && !_schedule.IsDue)
             return false;
+        if (IsCommitUnderWay)
+        {
+            _backend.HurryCommit();
+            return false;
+        }
 
-        SealedBatch? batch = _backend.Seal(force: demanded);
-        _schedule.Reset();
+        SealedBatch? batch = _schedule.Seal(demanded, isAwaited: forFollowers || _commitWaiters.Count > 0);
         if (batch is null && !demanded)
             return false;
         Snapshot? snapshot = snapshotDue ? TakeSnapshot() : null;

@@ -18,6 +18,9 @@ internal sealed class CommitSchedule(MemberOptions options, TimeProvider clock, 
     /// <summary>A batch of this size does not wait for the interval. More would only take memory, and leave the CPU's caches before it is written.</summary>
     private const long AmpleBytes = 4 << 20;
 
+    /// <summary>A commit in steps keeps up with so much on an ordinary cloud volume, with time to spare.</summary>
+    private const long CalmBytesPerSecond = 8_000_000;
+
     /// <summary>It leaves the commit time to end within 10 s.</summary>
     private static readonly TimeSpan QuietInterval = TimeSpan.FromSeconds(9.5);
 
@@ -42,6 +45,17 @@ internal sealed class CommitSchedule(MemberOptions options, TimeProvider clock, 
             return;
         _openedAt ??= clock.GetTimestamp();
         DueAt = _openedAt.Value + (IsWorthIt ? _interval : _quietInterval);
+    }
+
+    /// <summary>Ends the batch. If it has filled slowly and nobody waits for it, its commit leaves the disk to the log.</summary>
+    /// <returns>Null if there is nothing to commit.</returns>
+    public SealedBatch? Seal(bool force, bool isAwaited)
+    {
+        bool isCalm = !backend.WantsCommit && _openedAt is { } openedAt && backend.PendingBytes <= CalmBytesPerSecond * clock.GetElapsedTime(openedAt).TotalSeconds;
+        SealedBatch? batch = backend.Seal(force);
+        batch?.HasTime = isCalm && !isAwaited;
+        Reset();
+        return batch;
     }
 
     /// <summary>The batch was sealed or dropped.</summary>
