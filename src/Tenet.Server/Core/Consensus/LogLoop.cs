@@ -15,7 +15,7 @@ namespace Tenet.Server.Consensus;
 internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, LogInbox inbox, ConsensusInbox consensus, WakeSignal upkeep, TimeProvider clock, EntryTimes times) : ISharedTurn
 {
     /// <summary>A guest reads nothing while it syncs. With slower syncs than this, a follower would learn too late what is committed.</summary>
-    private static readonly TimeSpan BriefSync = TimeSpan.FromMilliseconds(4);
+    private static readonly TimeSpan BriefSync = TimeSpan.FromMilliseconds(1);
 
     /// <summary>The newest sync counts for one part in so many of the usual time.</summary>
     private const int Smoothing = 16;
