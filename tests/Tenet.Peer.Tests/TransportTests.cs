@@ -468,6 +468,24 @@ public sealed class TransportTests
         Assert.Contains("etcd_network_snapshot_receive_success{From=\"1\"} 1", two.Page());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    public async Task A_snapshot_that_the_disk_refuses_leaves_nothing(int megabytes)
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1);
+        await using PeerNode two = await PeerNode.StartAsync(2);
+        PeerNode.Join(one, two);
+        using Backend backend = LargeBackend(megabytes);
+        two.Member.BeforeSnapshotWrite = static () => throw new IOException("No space left on device");
+
+        one.Transport.Send(new OutgoingSnapshot(new(2, 1, 3, new Snapshot(9, 2, Both, default)), backend.OpenImage()));
+
+        await Eventually.TrueAsync("the failure is reported", () => one.Member.Snapshots.Contains((2ul, false)));
+        FakeArrival arrival = Assert.Single(two.Member.Arrivals);
+        Assert.Equal((false, true), (arrival.Completed, arrival.Disposed));
+    }
+
     [Fact]
     public async Task A_snapshot_that_cannot_be_delivered_is_reported()
     {

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
@@ -17,7 +16,6 @@ namespace Tenet.Peer.Serving;
 /// </summary>
 internal sealed class SnapshotPost(PeerTransport transport, PeerContext peers)
 {
-    private const int PieceBytes = 64 * 1024;
     private const string UnknownSender = "UNKNOWN_SNAPSHOT_SENDER";
 
     public async Task AnswerAsync(HttpContext http)
@@ -107,24 +105,9 @@ internal sealed class SnapshotPost(PeerTransport transport, PeerContext peers)
     private long Save(InstallSnapshot install, FrameSource source)
     {
         using IncomingSnapshot incoming = peers.Local.Receive(install);
-        byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
-        try
-        {
-            long bytes = 0;
-            int read;
-            while ((read = OwnThread.Wait(source.ReadAsync(piece, CancellationToken.None))) > 0)
-            {
-                incoming.Write(piece.AsSpan(0, read));
-                bytes += read;
-            }
-
-            incoming.Complete();
-            return bytes;
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(piece);
-        }
+        long bytes = OverlappedCopy.Run(source, incoming);
+        incoming.Complete();
+        return bytes;
     }
 
     private void Failed(string from) => peers.Metrics.SnapshotsNotReceived.With(from).Increment();

@@ -76,9 +76,11 @@ internal sealed class FakeMember(ulong memberId) : IPeerService
         return null;
     }
 
+    public Action? BeforeSnapshotWrite { get; set; }
+
     public IncomingSnapshot Receive(InstallSnapshot message)
     {
-        FakeArrival arrival = new(message);
+        FakeArrival arrival = new(message, BeforeSnapshotWrite);
         Arrivals.Enqueue(arrival);
         return arrival;
     }
@@ -105,7 +107,7 @@ internal sealed class FakeMember(ulong memberId) : IPeerService
 }
 
 /// <summary>Counts a database that arrives.</summary>
-internal sealed class FakeArrival(InstallSnapshot message) : IncomingSnapshot
+internal sealed class FakeArrival(InstallSnapshot message, Action? beforeWrite) : IncomingSnapshot
 {
     private uint _sum;
 
@@ -123,6 +125,7 @@ internal sealed class FakeArrival(InstallSnapshot message) : IncomingSnapshot
 
     public override void Write(ReadOnlySpan<byte> bytes)
     {
+        beforeWrite?.Invoke();
         Length += bytes.Length;
         LargestPiece = Math.Max(LargestPiece, bytes.Length);
         _sum = Checksum(_sum, bytes);
