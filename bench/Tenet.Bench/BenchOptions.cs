@@ -11,9 +11,10 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|kubernetes|large|fleet|rotation|audit|single|cluster|failover|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
+        usage: ./dev bench [footprint|latency|kubernetes|large|fleet|rotation|audit|single|cluster|failover|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
+          latency          puts and gets at 200/s on volumes like a cloud's, beside their floor; run it as root; --members 1 or 3, --value-bytes 2000 or 15000
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
           large            objects of 15 KB and bulk work, beside etcd, an earlier Tenet, and the floor of each figure; its options are at the end
           fleet            thousands of agents, each with a TLS connection, a lease, a key and a watch; its options are at the end
@@ -36,7 +37,7 @@ internal sealed class BenchOptions
           --quick          short runs and a tenth of the keys: about three minutes for single and cluster
           --only A,B       some of the scenarios; footprint: size, start, idle, ctl, large; single: put, get, range, latency, watch, lease, delay;
                            cluster: idle, put, get, pause, failover; size: join, defrag; cold: start, compact, rebuild; keys: update, restart, snapshot;
-                           failover: kill, delay, put
+                           failover: kill, delay, put; latency: ext4, xfs
           --servers A      etcd or tenet alone
           --seconds N      how long each scenario is measured (default 8)
           --keys N         how many keys are stored before the restart (default 3000000)
@@ -70,10 +71,11 @@ internal sealed class BenchOptions
 
           --servers A,B    some of etcd, earlier (Tenet of commit 9f33e778), tenet and floor
           --earlier FILE   the earlier native program, instead of building it. Its tenetctl is ../tenetctl/tenetctl, and is left out if there is none
-          --only A,B       some of the parts: updates (with memory and compaction), paced (2 KB at 200/s), list, stream, get, snapshot, join,
+          --only A,B       some of the parts: updates (with memory and compaction), paced (2 KB at 200/s), list, stream, get, snapshot,
                            questions (three narrow calls among --keys, default 1000000, and among a tenth), deleted (a compaction of --keys, default 500000).
-                           Two parts run only when named: start (--keys, default 10000000; takes --keep) and huge (Tenet alone with --megabytes,
-                           default 30000, and with a tenth). Both give Tenet --limit MiB (default 2048)
+                           The others run only when named: join (a new member), keys-only, upkeep (a compaction and a defragmentation of --keys,
+                           default 100000, without clients), start (--keys, default 10000000; takes --keep) and huge (Tenet alone with --megabytes,
+                           default 30000, and with a tenth). The last two give Tenet --limit MiB (default 2048)
           --members A,B    1, 3 or both for the updates (default 1,3)
           --objects N      how many objects a snapshot has, at least 20000 (default 60000)
           --seconds N      how long updates are measured at least (default 8). Reads take an eighth of it
@@ -183,7 +185,7 @@ internal sealed class BenchOptions
         {
             string name = arguments[i].TrimStart('-');
             if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive"
-                or "cold" or "keys" or "quiet" or "history" or "client" or "overload" or "fleet" or "large" or "failover")
+                or "cold" or "keys" or "quiet" or "history" or "client" or "overload" or "fleet" or "large" or "failover" or "latency")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "keep" or "heap-limit")
                 options._values[name] = "";
@@ -221,6 +223,8 @@ internal sealed class BenchOptions
     public bool NamesScenario(string name) => _values.ContainsKey("only") && WantsScenario(name);
 
     public bool WantsMembers(int count) => Wants("members", count.ToString(CultureInfo.InvariantCulture));
+
+    public bool WantsValueBytes(int bytes) => Wants("value-bytes", bytes.ToString(CultureInfo.InvariantCulture));
 
     private bool Wants(string list, string name) => !_values.TryGetValue(list, out string? wanted) || wanted.Split(',').Contains(name);
 

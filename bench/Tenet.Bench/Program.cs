@@ -4,12 +4,19 @@ using Tenet.Bench.Cluster;
 using Tenet.Bench.Fleet;
 using Tenet.Bench.Kubernetes;
 using Tenet.Bench.Large;
+using Tenet.Bench.Latency;
 using Tenet.Bench.Overload;
 using Tenet.Bench.Pages;
 
 if (args is ["chart"])
 {
     RatioChart.Write();
+    return 0;
+}
+
+if (args is [CloudDevice.Verb, string disk])
+{
+    CloudDevice.Serve(disk);
     return 0;
 }
 
@@ -59,6 +66,7 @@ Task<Report> RunAsync(string group, ResultTable table) => group switch
     "quiet" => new QuietBench(options, wanted, table).RunAsync(),
     "cluster" => new ClusterBench(options, wanted, table).RunAsync(),
     "failover" => new FailoverBench(options, wanted, table).RunAsync(),
+    "latency" => new LatencyBench(options, wanted, table).RunAsync(),
     "kubernetes" => new KubernetesBench(options, wanted, table).RunAsync(),
     "large" => LargeBench.RunAsync(options, etcd, tenet),
     "fleet" => new FleetBench(options, wanted, table).RunAsync(),

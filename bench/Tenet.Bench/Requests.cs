@@ -101,7 +101,7 @@ internal static class Requests
         };
     }
 
-    private static NextRequest RandomKeys(IMessage request, int seed, int keys, Func<bool> stop)
+    public static NextRequest RandomKeys(IMessage request, int seed, int keys, Func<bool> stop)
     {
         byte[] frame = Frame(request);
         int digits = frame.AsSpan().IndexOf(Encoding.ASCII.GetBytes(Key(0))) + "key/".Length;

@@ -12,6 +12,7 @@ internal sealed class ObjectSet(int count, int valueBytes)
 {
     private const string Txn = "/etcdserverpb.KV/Txn";
     private const int TxnBytes = 32_000;
+    private const int TxnOperations = 128;
     private const int BytesBesideValue = 80;
     private const int Replicas = 10;
     private const int Namespaces = 1_000;
@@ -20,7 +21,7 @@ internal sealed class ObjectSet(int count, int valueBytes)
     private static readonly byte[] Digits = new Random(7).GetItems("0123456789abcdef"u8, 4 << 20);
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
-    private readonly int _batch = Math.Min(count, TxnBytes / (valueBytes + BytesBesideValue));
+    private readonly int _batch = Math.Min(Math.Min(count, TxnOperations), TxnBytes / (valueBytes + BytesBesideValue));
     private readonly int[] _writes = new int[count];
     private readonly Random _random = new(1);
 

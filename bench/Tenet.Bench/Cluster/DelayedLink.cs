@@ -1,61 +1,88 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using System.Threading.Channels;
 
 namespace Tenet.Bench.Cluster;
 
 /// <summary>Stands in front of a member's peer port, and delays each byte in both directions. Bytes do not wait for the delay of earlier ones.</summary>
+/// <remarks>It uses threads and blocking sockets, because the thread pool would add as much as a short delay has.</remarks>
 internal sealed class DelayedLink : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, Ports.Next());
     private readonly int _target;
-    private readonly TimeSpan _delay;
+    private readonly long _delay;
 
     public DelayedLink(int target, TimeSpan delay)
     {
-        (_target, _delay) = (target, delay);
+        (_target, _delay) = (target, Sleep.TimestampsOf(delay));
         _listener.Start();
-        _ = AcceptAsync();
+        Start(Accept);
     }
 
-    public string Url => $"http://{_listener.LocalEndpoint}";
+    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    public string Url => BenchServer.Url(Port);
 
     /// <summary>Open connections end with the members.</summary>
     public void Dispose() => _listener.Dispose();
 
-    private async Task AcceptAsync()
+    /// <summary>Runs work until it ends or a socket closes, and then closes all of these.</summary>
+    private static void Start(Action work, params IDisposable[] owned) => new Thread(() =>
+    {
+        try
+        {
+            work();
+        }
+        catch (Exception failure) when (failure is SocketException or ObjectDisposedException or InvalidOperationException)
+        {
+            // A member has ended.
+        }
+
+        Array.ForEach(owned, static each => each.Dispose());
+    })
+    { IsBackground = true }.Start();
+
+    private void Accept()
     {
         while (true)
-            _ = RelayAsync(await _listener.AcceptTcpClientAsync());
-    }
-
-    private async Task RelayAsync(TcpClient accepted)
-    {
-        using TcpClient near = accepted;
-        using TcpClient far = new() { NoDelay = true };
-        near.NoDelay = true;
-        await far.ConnectAsync(IPAddress.Loopback, _target);
-        await Task.WhenAny(CarryAsync(near.GetStream(), far.GetStream()), CarryAsync(far.GetStream(), near.GetStream()));
-    }
-
-    private async Task CarryAsync(NetworkStream from, NetworkStream to)
-    {
-        Channel<(long At, byte[] Bytes)> underWay = Channel.CreateBounded<(long, byte[])>(1_000);
-        _ = ReadAsync(from, underWay.Writer).ContinueWith(_ => underWay.Writer.Complete(), TaskScheduler.Default);
-        await foreach ((long at, byte[] bytes) in underWay.Reader.ReadAllAsync())
         {
-            // The runtime's timers are coarser than a thread's sleep.
-            if (_delay - Stopwatch.GetElapsedTime(at) is { Ticks: > 0 } rest)
-                await Task.Factory.StartNew(() => Thread.Sleep(rest), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            await to.WriteAsync(bytes);
+            Socket near = _listener.AcceptSocket();
+            Start(() => Relay(near), near);
         }
     }
 
-    private static async Task ReadAsync(NetworkStream from, ChannelWriter<(long, byte[])> underWay)
+    private void Relay(Socket near)
+    {
+        using Socket far = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        near.NoDelay = true;
+        far.Connect(IPAddress.Loopback, _target);
+        Start(() => Carry(far, near), near, far);
+        Carry(near, far);
+    }
+
+    private void Carry(Socket from, Socket to)
+    {
+        BlockingCollection<(long DueAt, byte[] Bytes)> underWay = new(1_000);
+        Start(() => Read(from, underWay));
+        foreach ((long dueAt, byte[] bytes) in underWay.GetConsumingEnumerable())
+        {
+            Sleep.Until(dueAt);
+            to.Send(bytes);
+        }
+    }
+
+    private void Read(Socket from, BlockingCollection<(long, byte[])> underWay)
     {
         byte[] buffer = new byte[64 << 10];
-        while (await from.ReadAsync(buffer) is > 0 and var count)
-            await underWay.WriteAsync((Stopwatch.GetTimestamp(), buffer[..count]));
+        try
+        {
+            while (from.Receive(buffer) is > 0 and var count)
+                underWay.Add((Stopwatch.GetTimestamp() + _delay, buffer[..count]));
+        }
+        finally
+        {
+            underWay.CompleteAdding();
+        }
     }
 }

@@ -30,6 +30,10 @@ internal static class LargeBench
             await new QuestionPart(options, turns, table).RunAsync();
         if (options.WantsScenario("deleted"))
             await turns.RepeatAsync(new DeletionPart(options, table).MeasureAsync);
+        if (options.NamesScenario("keys-only"))
+            await turns.RepeatAsync(new KeysOnlyPart(options, table).MeasureAsync);
+        if (options.NamesScenario("upkeep"))
+            await turns.RepeatAsync(new IdleUpkeepPart(options, table).MeasureAsync);
         if (options.NamesScenario("start"))
             await new StartPart(options, turns, table).RunAsync(tenet);
         if (options.NamesScenario("huge"))

@@ -21,7 +21,7 @@ internal sealed class MarkTable(string etcd)
 
     public Report ToReport()
     {
-        string[][] rows = WithoutEmptyColumns([["", .. _columns, $"÷ {LargeBench.EarlierCommit}", $"÷ {Floor}", "wanted", ""], .. _figures.Select(Row)]);
+        string[][] rows = WithoutEmptyColumns([["", .. _columns, $"÷ {etcd}", $"÷ {LargeBench.EarlierCommit}", $"÷ {Floor}", "wanted", ""], .. _figures.Select(Row)]);
         string Line(string[] cells) => string.Join("  ", cells.Select((cell, column) => cell.PadRight(rows.Max(row => row[column].Length)))).TrimEnd();
 
         string[][] headline = [["", $"Tenet / {etcd}"], .. _figures.Where(static figure => figure.IsHeadline).Select(HeadlineRow)];
@@ -40,6 +40,7 @@ internal sealed class MarkTable(string etcd)
     [
         figure.Name,
         .. _columns.Select(column => ResultTable.Show(_values.Median(column, figure.Name), figure.Unit)),
+        Show(Ratio(figure, etcd)),
         Show(Ratio(figure, LargeBench.EarlierCommit)),
         Show(Ratio(figure, Floor)),
         string.Join(", or ", figure.Marks.Select(static mark => mark.Text)),

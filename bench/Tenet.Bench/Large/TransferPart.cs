@@ -16,7 +16,7 @@ internal sealed class TransferPart(BenchOptions options, Turns turns, MarkTable 
 
     private bool WantsSnapshot => options.WantsScenario("snapshot");
 
-    private bool WantsJoin => options.WantsScenario("join");
+    private bool WantsJoin => options.NamesScenario("join");
 
     private string Snapshot => $"`snapshot save` of {ResultTable.Show(_pods.Shape.Objects, "objects")}";
 
@@ -84,7 +84,7 @@ internal sealed class TransferPart(BenchOptions options, Turns turns, MarkTable 
 
     private void Note(string column, string transfer, CallCost cost, long bytes)
     {
-        table.Add(column, new($"{transfer}: rate", "MB/s", NearFloor), bytes / cost.Time.TotalMicroseconds);
+        table.Add(column, new($"{transfer}: rate", "MB/s", transfer == Snapshot ? [NearFloor] : []), bytes / cost.Time.TotalMicroseconds);
         table.Add(column, new($"{transfer}: the sender's CPU time", "ms/MB"), cost.CpuTime.TotalNanoseconds / bytes);
     }
 }

@@ -26,7 +26,7 @@ internal static partial class RatioChart
         new("memory at 200 updates a second", "kubernetes", "memory of the largest member", Column: 1),
         new("CPU time for an update of 2 KB, at 200 a second", "kubernetes", "CPU time for an update", Column: 1),
         new("CPU time for a list of 5,000 objects of 15 KB", "large", "paged list of 5,000 objects of 15 KB: CPU time", Column: 3),
-        new("time until a new member has the data", "large", "a new member gets 60,000 objects: rate", Column: 3, IsRate: true),
+        new("time until a new member has the data", "large", "a new member gets 60,000 objects: rate", Column: 2, IsRate: true),
         new("time of a defragmentation", "defrag", "defragmentation, 2,000 puts/s: took"),
         new("memory of an idle member", "footprint", "idle, memory"),
         new("size of the server program", "footprint", "size of the server (`tenet`)"),
@@ -62,16 +62,17 @@ internal static partial class RatioChart
 
     private static double RatioOf(Bar bar, string page)
     {
-        // The first table of a benchmark is the one beside etcd.
-        string command = MarkedTables.Commands(page).First(command => command.Split(' ')[0] == bar.Group);
-        string table = page[page.IndexOf($"<!-- bench: {command} -->", StringComparison.Ordinal)..].Split(MarkedTables.End)[0];
-        string[] cells = table.Split('\n').Select(static line => line.Trim('|').Split('|', StringSplitOptions.TrimEntries)).FirstOrDefault(cells => cells[0] == bar.Row)
-            ?? throw new InvalidDataException($"the table of \"{command}\" has no row \"{bar.Row}\"; name its row in {nameof(RatioChart)}");
+        string TableOf(string command) => page[page.IndexOf($"<!-- bench: {command} -->", StringComparison.Ordinal)..].Split(MarkedTables.End)[0];
+
+        // The first table of a benchmark that has the row is the one beside etcd.
+        string[] cells = MarkedTables.Commands(page).Where(command => command.Split(' ')[0] == bar.Group).SelectMany(command => TableOf(command).Split('\n'))
+            .Select(static line => line.Trim('|').Split('|', StringSplitOptions.TrimEntries)).FirstOrDefault(cells => cells[0] == bar.Row)
+            ?? throw new InvalidDataException($"no table of \"{bar.Group}\" has a row \"{bar.Row}\"; name its row in {nameof(RatioChart)}");
         string cell = cells[bar.Column ?? ^1];
         if (bar.Column is null || cell.Contains('→'))
             return Numbers(cell).Last();
 
-        // This table has the ratio to an earlier Tenet. etcd is in its first column.
+        // This table ends with other ratios. etcd is in its first column.
         double ratio = Numbers(cell).First() / Numbers(cells[1]).First();
         return bar.IsRate ? 1 / ratio : ratio;
     }
