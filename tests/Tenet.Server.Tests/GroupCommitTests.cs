@@ -49,10 +49,15 @@ public sealed class GroupCommitTests
         Assert.InRange(load.Rounds.Count, Duration / 2_200, Duration / 2_000 + 1);
     }
 
-    [Fact]
-    public void Between_distant_members_rounds_overlap()
+    [Theory]
+    [InlineData(30_000, 1_000)]
+    [InlineData(30_000, 700)]
+    [InlineData(3_700, 700)]
+    [InlineData(3_700, 3_000)]
+    [InlineData(6_000, 5_000)]
+    public void Between_distant_members_rounds_overlap(long round, long interval)
     {
-        Load load = new(round: 30_000, interval: 1_000);
+        Load load = new(round, interval);
         Assert.Equal(0, load.Waits.Skip(50).Max());
     }
 
@@ -140,10 +145,13 @@ public sealed class GroupCommitTests
                 }
 
                 waiting.AddRange(Enumerable.Repeat(now, coming.RemoveAll(at => at <= now) + (interval > 0 && now % interval == 0 ? 1 : 0)));
-                if (group.Holds(waiting.Count, now) || waiting.Count == 0)
+                if (group.Holds(waiting.Count, now))
                     continue;
-                _node.Propose(new byte[1]);
+                if (waiting.Count > 0)
+                    _node.Propose(new byte[1]);
                 group.Proposed(now);
+                if (waiting.Count == 0)
+                    continue;
                 rounds.Enqueue((now + round, _node.LastIndex, waiting.Count));
                 Rounds.Add(waiting.Count);
                 Waits.AddRange(waiting.Select(since => now - since));

@@ -34,9 +34,10 @@ internal sealed class GroupCommit(RaftNode node, TimeProvider clock)
 
     private readonly ProposalPause _pause = new(clock);
 
-    /// <summary>The round under way: its last entry, or 0 if there is none, and its start.</summary>
-    private (ulong Index, long StartedAt) _round;
+    /// <summary>The round under way: its last entry, or 0 if there is none, and its start. It is not whole if that entry was under way before.</summary>
+    private (ulong Index, long StartedAt, bool IsWhole) _round;
 
+    private ulong _lastSeen;
     private long _usualTime;
     private long _fastestTime;
 
@@ -56,14 +57,20 @@ internal sealed class GroupCommit(RaftNode node, TimeProvider clock)
             return false;
         }
 
-        return _pause.Holds(waiting, now) || (_round.Index != 0 && now - _round.StartedAt < _overdue);
+        bool holds = _pause.Holds(waiting, now) || (_round.Index != 0 && now - _round.StartedAt < _overdue);
+
+        // Large proposals pass meanwhile.
+        if (holds)
+            _lastSeen = node.LastIndex;
+        return holds;
     }
 
     /// <summary>Notes that a round has begun, if something was proposed.</summary>
     public void Proposed(long now)
     {
         if (_round.Index == 0 && node.Role == RaftRole.Leader && node.LastIndex > node.Commit)
-            _round = (node.LastIndex, now);
+            _round = (node.LastIndex, now, IsWhole: node.LastIndex != _lastSeen);
+        _lastSeen = node.LastIndex;
     }
 
     private void EndRound(int waiting, long now)
@@ -71,9 +78,19 @@ internal sealed class GroupCommit(RaftNode node, TimeProvider clock)
         // One stalled sync must not count for more than a few slow rounds.
         long took = Math.Min(now - _round.StartedAt, _overdue);
         _usualTime += (took - _usualTime) / Smoothing;
-        _fastestTime = _fastestTime == 0 || took < _fastestTime ? Math.Max(took, 1) : _fastestTime + (took - _fastestTime) / Forgetting;
+        if (_round.IsWhole)
+            NoteWholeRound(took, waiting);
         if (waiting > 0)
             _pause.Begin(_round.StartedAt + Math.Min(RoundsPerInterval * _usualTime, _intervalMax), waiting, now);
         _round = default;
+    }
+
+    /// <summary>A round that others have waited for may be slow because the machine is busy. Then it is right to wait, so it does not raise the fastest.</summary>
+    private void NoteWholeRound(long took, int waiting)
+    {
+        if (_fastestTime == 0 || took < _fastestTime)
+            _fastestTime = Math.Max(took, 1);
+        else if (waiting == 0)
+            _fastestTime += (took - _fastestTime) / Forgetting;
     }
 }
