@@ -27,7 +27,7 @@ internal static partial class RatioChart
         new("CPU time for an update of 2 KB, at 200 a second", "kubernetes", "CPU time for an update", Column: 1),
         new("CPU time for a list of 5,000 objects of 15 KB", "large", "paged list of 5,000 objects of 15 KB: CPU time", Column: 3),
         new("time until a new member has the data", "large", "a new member gets 60,000 objects: rate", Column: 2, IsRate: true),
-        new("time of a defragmentation", "defrag", "defragmentation, 2,000 puts/s: took"),
+        new("time of a defragmentation under load", "defrag", "defragmentation, 2,000 puts/s: took"),
         new("memory of an idle member", "footprint", "idle, memory"),
         new("size of the server program", "footprint", "size of the server (`tenet`)"),
     ];
