@@ -72,6 +72,9 @@ internal sealed class LimitChecker(SimProcess process)
             _snapshots = (_snapshots.Announced, Engine.Healing.Database.SnapshotIndex);
         IReadOnlyList<WalSegment> segments = WalSegment.Of(machine.Disks, machine.Options.EffectiveWalDirectory);
         bool hasSurplus = segments.Count > machine.Options.MaxWalFiles && segments[1].FirstIndex < _snapshots.Saved && segments.Count > (Engine.Hooks.LogClaim?.SegmentsNeeded ?? 0);
+
+        // A restart needs them until the log has the snapshot's record, and a frozen log can be several behind.
+        hasSurplus &= Engine.Inboxes.Log.Snapshots.Count == 0;
         if (!hasSurplus || _surplus?.Segment != segments[0])
             _surplus = null;
         if (hasSurplus && segments[^1] != _newest)
