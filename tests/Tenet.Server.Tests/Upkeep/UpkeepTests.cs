@@ -110,7 +110,13 @@ public sealed class UpkeepTests
                 member.Run(member.Member.Kv.Compact(new() { Revision = 301 }, member.Call));
             member.RunUntil(() => DataOf(member).Store.CompactRevision == 301);
             long start = member.Clock.GetTimestamp();
-            member.RunUntil(() => !DataOf(member).Store.HasCompactionWork);
+            while (DataOf(member).Store.HasCompactionWork)
+            {
+                // Without a client, no compaction slows down.
+                member.Get("k");
+                member.RunFor(TimeSpan.FromMilliseconds(5));
+            }
+
             return member.Clock.GetElapsedTime(start);
         }
 
