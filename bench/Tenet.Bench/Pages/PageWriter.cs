@@ -24,7 +24,7 @@ internal sealed class PageWriter(string command, string caption)
         string commit = group == "client" ? head : tenet.Server.VersionField("Git SHA");
         if (commit.Length < CommitDigits || !commit.All(char.IsAsciiHexDigit))
             return Refuse($"{tenet.Server.Path} does not name its commit; run ./dev publish");
-        bool edited = commit == head && Git.Output("status", "--porcelain", "--", ".", ":!*.md", ":!tests").Length > 0;
+        bool edited = commit == head && Git.Output("status", "--porcelain", "--", ".", ":!*.md", ":!docs", ":!tests").Length > 0;
         string changes = edited ? " with uncommitted changes" : "";
         string beside = !BenchOptions.IsTenetAlone(group) && options.WantsServer(etcd.Name) ? $", beside {etcd.Name}" : "";
         return new PageWriter(command, $"`./dev bench {command}` at commit {commit[..CommitDigits]}{changes}{beside}, on {Hardware.Describe(options.Directory)}.");

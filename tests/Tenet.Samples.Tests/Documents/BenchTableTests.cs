@@ -71,7 +71,7 @@ public sealed class BenchTableTests
 
     [Theory]
     [InlineData("| idle, memory | 10 MiB | 12.3 MiB | 1.23 |", "memory of an idle member", "1.23")]
-    [InlineData("| a new member gets 60,000 objects: rate | 1,000 MB/s | 1 MB/s | 2,000 MB/s |", "time until a new member has the data", "0.50")]
+    [InlineData("| a new member gets 60,000 objects: rate | 1,000 MB/s | 2,000 MB/s | 1 MB/s |", "time until a new member has the data", "0.50")]
     [InlineData("| memory of the largest member | 100 MiB → 45 MiB (0.45) | 1 → 1 (1.00) |", "memory at 200 updates a second", "0.45")]
     public void A_new_figure_changes_its_bar(string row, string label, string ratio)
     {
