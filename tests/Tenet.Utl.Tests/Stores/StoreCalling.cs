@@ -14,10 +14,6 @@ internal static class StoreCalling
         Environment.SetEnvironmentVariable("AWS_CONFIG_FILE", "/dev/null");
         Environment.SetEnvironmentVariable("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
         Environment.SetEnvironmentVariable("AWS_REGION", "us-east-1");
-
-        // The tests block threads of the pool, and the store's timers need others.
-        ThreadPool.GetMinThreads(out int workers, out int ports);
-        ThreadPool.SetMinThreads(Math.Max(workers, 16), ports);
     }
 
     public static StoreLimits Patient { get; } = new() { FirstPause = TimeSpan.FromMilliseconds(1), PartBytes = 256 << 10 };
