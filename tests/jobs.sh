@@ -134,7 +134,7 @@ long failures-long   190s  project=Failures needs='native etcd' alone=yes
 long trimmed-client  120s  project=Client needs=compilers tests=.PublishedProgramTests. reads=tests/Tenet.ClientProgram alone=yes
 long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks.sh reads='apps/tenet src/*.cs eng/test-frameworks.sh eng/get-runtimes.sh' alone=yes
 long submodule        60s  project=Samples reads='src .editorconfig' alone=yes
-long package-users   180s  project=Samples needs=native tests=.PackageTests. reads="$packages docs/recipes.md docs/embedding-sample.md eng/get-released.sh" alone=yes
+long package-users   180s  project=Samples needs=native tests=.PackageTests. reads="$packages docs/recipes.md docs/embedding-sample.md docs/service.md eng/get-released.sh" alone=yes
 
 area their-clients
 suites='tests/clients eng/get-client-suites.sh :!*.md'

@@ -1,3 +1,4 @@
+using System.Collections;
 using Tenet.Client.Discovery;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -11,7 +12,8 @@ internal static class CommandTree
 
     /// <param name="records">Finds the endpoints of a cluster in DNS; null for the system's DNS servers.</param>
     /// <param name="contexts">The user's contexts; null for none.</param>
-    public static CommandProgram Create(SrvRecords? records = null, ContextStore? contexts = null)
+    /// <param name="variables">The environment; null for that of the process.</param>
+    public static CommandProgram Create(SrvRecords? records = null, ContextStore? contexts = null, IDictionary? variables = null)
     {
         Command root = new(Name, "Works with a running cluster of Tenet or etcd")
         {
@@ -29,7 +31,7 @@ internal static class CommandTree
             Groups = CommandGroups.All,
         };
         root.Help.IsHidden = true;
-        GlobalFlags globals = new(root.PersistentFlags, () => records ?? SrvRecords.OfSystem(), contexts);
+        GlobalFlags globals = new(root.PersistentFlags, () => records ?? SrvRecords.OfSystem(), contexts) { Variables = variables ?? Environment.GetEnvironmentVariables() };
         root.Add(DataCommands.Create(globals));
         root.Add(AdministrationCommands.Create(globals));
         PrintedConnection.AdviseInErrors(root, globals);

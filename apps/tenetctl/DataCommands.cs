@@ -19,6 +19,7 @@ internal static class DataCommands
     public static Command[] Create(GlobalFlags globals) =>
     [
         GetCommand.Create(globals),
+        ListCommand.Create(globals),
         PutCommand.Create(globals),
         DeleteCommand.Create(globals),
         TxnCommand.Create(globals),

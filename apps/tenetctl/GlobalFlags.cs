@@ -1,3 +1,4 @@
+using System.Collections;
 using Tenet.Client.Discovery;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -8,7 +9,10 @@ namespace Tenet.Ctl;
 /// <summary>The flags of all commands (docs/spec/api.md, 9.1). The help of a command does not list them; <c>options</c> does.</summary>
 internal sealed class GlobalFlags
 {
+    private const string VariablePrefix = "ETCDCTL";
+
     private readonly HashSet<Flag> _filled = [];
+    private readonly HashSet<Flag> _fromVariables = [];
 
     public GlobalFlags(FlagSet flags, Func<SrvRecords> records, ContextStore? contexts = null)
     {
@@ -16,6 +20,7 @@ internal sealed class GlobalFlags
         Records = records;
         Contexts = contexts ?? new(null);
         Context = flags.Text("context", "", "name of a context, or path of a connection file, with the endpoints and certificates (default: the current context)");
+        Context.MoreWords = () => Completions.Contexts(this);
         Endpoints = flags.List("endpoints", ["127.0.0.1:2379"], "gRPC endpoints");
         Debug = flags.Switch("debug", false, "enable client-side debug logging");
         WriteOut = flags.Text("write-out", 'w', "simple", "set the output format (fields, json, protobuf, simple, table)");
@@ -49,6 +54,12 @@ internal sealed class GlobalFlags
     public Func<SrvRecords> Records { get; }
 
     public ContextStore Contexts { get; }
+
+    /// <summary>The environment; empty unless it is set.</summary>
+    public IDictionary Variables { get; init; } = new Hashtable();
+
+    /// <summary>The flags for which a context stands. Beside <c>--context</c>, their variables do not count.</summary>
+    public IReadOnlyList<Flag> OfContext => [Endpoints, DiscoverySrv, DiscoverySrvName, CaCert, Cert, Key];
 
     /// <summary>The name of the context that the command uses, or the full path of its file; null for none.</summary>
     public string? UsedContext { get; set; }
@@ -114,6 +125,25 @@ internal sealed class GlobalFlags
     public Flag<string> DiscoverySrv { get; }
 
     public Flag<string> DiscoverySrvName { get; }
+
+    public static string VariableName(Flag flag) => EnvironmentFlags.Variable(VariablePrefix, flag.Name);
+
+    /// <returns>Null if the variable is not set, or empty.</returns>
+    public string? VariableOf(Flag flag) => Variables[VariableName(flag)] is string { Length: > 0 } value ? value : null;
+
+    /// <summary>Sets the flags that are not typed from their variables.</summary>
+    /// <param name="warnings">Gets unknown variables.</param>
+    /// <param name="known">Variables that the command reads itself.</param>
+    /// <exception cref="SilentExitException">A flag is set both ways.</exception>
+    public void ReadVariables(WarningLog warnings, IEnumerable<string> known)
+    {
+        Flag[] ignored = [Context, .. Context.IsGiven ? OfContext : []];
+        Flag[] untyped = [.. All.All.Where(static flag => !flag.IsGiven)];
+        EnvironmentFlags.Apply(VariablePrefix, All.All.Except(ignored), Variables, warnings, [.. known, .. ignored.Select(VariableName)]);
+        _fromVariables.UnionWith(untyped.Where(static flag => flag.IsGiven));
+    }
+
+    public bool IsFromVariable(Flag flag) => _fromVariables.Contains(flag);
 
     /// <summary>Sets a flag that the user has left out, unless the value is empty.</summary>
     public void Fill(Flag flag, string value)

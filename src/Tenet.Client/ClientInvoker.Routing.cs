@@ -95,7 +95,7 @@ public sealed partial class ClientInvoker
         }
         catch (CallException failure)
         {
-            throw FailureKinds.Typed(write?.Conclude(failure) ?? failure, method.Path, repetition is { MayHaveWritten: true });
+            throw FailureKinds.Typed(write?.Conclude(failure) ?? failure, method.Path, repetition is { MayHaveWritten: true }).Explained(Caller, request);
         }
     }
 

@@ -45,6 +45,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         _channels = options.ToChannelOptions(_log);
         _named = [.. options.Endpoints];
         Credentials = new Credentials(options.User, options.Password, options.Token, options.LimitsFirstLogin, Time);
+        Caller = DeniedAttempt.CallerOf(options, _channels.Tls);
         Service = new ServiceCheck(Credentials, options);
         _probes = new EndpointProbes(Service, Time);
         Pool = new EndpointPool([.. options.Endpoints.Select(endpoint => new RoutedEndpoint(new Channel(endpoint, _channels), _log))], _probes, _channels, _log)
@@ -62,12 +63,15 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     private ClientInvoker(ClientInvoker parent, EndpointPool pool, PrefixedMessages keys)
     {
         (_parent, _channels, _log, _attemptFailed, _authenticate) = (parent, parent._channels, parent._log, parent._attemptFailed, parent._authenticate);
-        (Pool, Credentials, Keys, Service, _probes) = (pool, parent.Credentials, keys, parent.Service, parent._probes);
+        (Pool, Credentials, Caller, Keys, Service, _probes) = (pool, parent.Credentials, parent.Caller, keys, parent.Service, parent._probes);
     }
 
     internal EndpointPool Pool { get; }
 
     internal Credentials Credentials { get; }
+
+    /// <summary>Who this client is to the cluster, for people.</summary>
+    internal string Caller { get; }
 
     internal ServiceCheck Service { get; }
 

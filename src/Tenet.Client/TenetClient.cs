@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Tenet.Client.Calls;
@@ -75,6 +76,8 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
 
     /// <summary>The client's clock, from <see cref="TenetClientOptions.TimeProvider"/>. Code that is built on the client uses it for its own timers.</summary>
     public TimeProvider TimeProvider => _invoker.Time;
+
+    internal HealthStatus HealthFailureStatus => _options.HealthFailureStatus;
 
     /// <summary>Reads, writes and deletes keys.</summary>
     public Kv Kv { get; }

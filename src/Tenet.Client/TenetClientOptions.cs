@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
 using Tenet.Client.Discovery;
@@ -124,6 +125,12 @@ public sealed partial class TenetClientOptions
     /// A clock that is slower than the members' clocks reports a lost lease too late.
     /// </summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
+
+    /// <summary>
+    /// What the health check of <c>AddTenetClient</c> reports while the cluster does not answer. The default is <c>Unhealthy</c>, after the call timeout.
+    /// Choose <c>Degraded</c> for a service that can work without the cluster: the check then waits at most half a second, and the status code stays 200.
+    /// </summary>
+    public HealthStatus HealthFailureStatus { get; set; } = HealthStatus.Unhealthy;
 
     /// <summary>The service registrations that these options come from.</summary>
     internal ClientRegistrations Registrations { get; } = new();

@@ -58,6 +58,12 @@ public sealed class Command
     /// <summary>Words that shell completion offers for an argument.</summary>
     public IReadOnlyList<string> ArgumentWords { get; init; } = [];
 
+    /// <summary>Finds the words that shell completion offers for the first argument. The flags that are typed so far are set.</summary>
+    internal Func<Invocation, Task<IEnumerable<string>>>? CompleteArgument { get; init; }
+
+    /// <summary>Gets each typed flag with the number of arguments before it. Returns null or the problem, which is shown with the usage.</summary>
+    internal Func<Flag, int, string?>? CheckFlag { get; set; }
+
     /// <summary>Runs the command and returns the exit code. Null for a group, which shows its help.</summary>
     public Func<Invocation, Task<int>>? Run { get; set; }
 
@@ -104,6 +110,10 @@ public sealed class Command
                 yield return flag;
         }
     }
+
+    /// <summary>Sets the flags among the words.</summary>
+    /// <exception cref="UsageException">A flag is unknown or misplaced, or its value is missing or malformed.</exception>
+    internal ParsedArguments Parse(IReadOnlyList<string> words) => new FlagParser(FindFlag, FindFlag, IsInterspersed) { Check = CheckFlag }.Parse(words);
 
     internal Flag? FindFlag(string name)
     {

@@ -63,7 +63,7 @@ public sealed class CommandProgram
     private async Task<int> DispatchAsync(IReadOnlyList<string> words, CommandConsole console, CancellationToken cancellation)
     {
         if (words is [Completer.CommandName or Completer.CommandNameWithoutDescriptions, ..])
-            return Completer.Write(Root, words, console.Out);
+            return await Completer.WriteAsync(Root, words, console.Out, cancellation);
         if (words is ["--version"] && EtcdVersion is not null)
         {
             console.Out.Write($"etcd Version: {EtcdVersion}\nGit SHA: {ProductVersion.Commit}\nTenet Version: {ProductVersion.Text}\n");
@@ -80,7 +80,7 @@ public sealed class CommandProgram
         Command command = found.Command;
         try
         {
-            ParsedArguments parsed = new FlagParser(command.FindFlag, command.FindFlag, command.IsInterspersed).Parse(found.Rest);
+            ParsedArguments parsed = command.Parse(found.Rest);
             if (command.Help.Value || command.Run is null)
             {
                 console.Out.Write(HelpOf(command));

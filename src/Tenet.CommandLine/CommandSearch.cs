@@ -69,7 +69,9 @@ internal readonly record struct CommandSearch(Command Command, IReadOnlyList<str
 
     public static string Suggestions(Command command, string word)
     {
-        string[] near = [.. command.Commands.Where(below => below.IsListed && NearestWord.IsNear(word, below.Name)).Select(static below => below.Name)];
+        string[] names = [.. command.Commands.Where(static below => below.IsListed).Select(static below => below.Name)];
+        string[] synonyms = Array.FindAll(names, name => NearestWord.IsSynonym(word, name));
+        string[] near = synonyms.Length > 0 ? synonyms : Array.FindAll(names, name => NearestWord.IsNear(word, name));
         return near.Length == 0 ? "" : $"\n\nDid you mean this?\n\t{string.Join("\n\t", near)}\n";
     }
 }

@@ -2,7 +2,7 @@ using System.Collections.Specialized;
 using System.Text;
 using System.Text.Json;
 using System.Web;
-using Tenet.Undo.KeyFiles;
+using Tenet.KeyFiles;
 
 namespace Tenet.WebConsole;
 
@@ -143,6 +143,8 @@ internal sealed class ConsoleFiles(KeyFileLimits limits)
         json.WriteStartArray("notes");
         foreach (string note in file.Notes)
             json.WriteStringValue(note);
+        if (file.Arrays.Count > 0)
+            json.WriteStringValue("Arrays get a key for each item, from 0 on. Further items that the cluster has already stay. `tenetctl import --prune` deletes them.");
         json.WriteEndArray();
         json.WriteEndObject();
         return KeyFileFormat.Json;

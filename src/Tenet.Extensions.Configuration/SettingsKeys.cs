@@ -1,3 +1,4 @@
+using System.Text;
 using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Client.Calls;
@@ -8,8 +9,8 @@ using Tenet.Protocol.Wire;
 
 namespace Tenet.Extensions.Configuration;
 
-/// <summary>Reads and follows the keys below a prefix.</summary>
-internal sealed class SettingsKeys(TenetClient client, string prefix, FailureReports reports)
+/// <summary>Reads and follows the keys below a prefix, except those of locks, elections and Data Protection.</summary>
+internal sealed class SettingsKeys(TenetClient client, string prefix, ValueReader reader, FailureReports reports)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
@@ -25,7 +26,7 @@ internal sealed class SettingsKeys(TenetClient client, string prefix, FailureRep
             RangeResponse read = await client.Invoker.UnaryAsync(KvMethods.Range, request, new CallOptions { Timeout = timeout }, stop).ConfigureAwait(false);
             Dictionary<string, string> values = [];
             foreach (Protocol.Mvccpb.KeyValue item in read.Kvs)
-                values[item.Key.ToStringUtf8()] = item.Value.ToStringUtf8();
+                Put(values, item.Key.Memory, item.Value.Memory, item.Lease);
             return values;
         }
         catch (CallException failure) when (failure.Code == StatusCode.DeadlineExceeded)
@@ -48,8 +49,8 @@ internal sealed class SettingsKeys(TenetClient client, string prefix, FailureRep
                 await foreach (WatchBatch batch in client.Watch.FollowAsync(KeyRange.Prefix(prefix), stop).ConfigureAwait(false))
                 {
                     reported = null;
-                    Apply(batch, values);
-                    changed(values);
+                    if (Apply(batch, values))
+                        changed(values);
                 }
             }
             catch (Exception) when (stop.IsCancellationRequested)
@@ -67,16 +68,24 @@ internal sealed class SettingsKeys(TenetClient client, string prefix, FailureRep
         }
     }
 
-    private static void Apply(WatchBatch batch, Dictionary<string, string> values)
+    /// <returns>False if the batch has nothing about settings.</returns>
+    private bool Apply(WatchBatch batch, Dictionary<string, string> values)
     {
         if (batch.IsSnapshot)
             values.Clear();
-        foreach (WatchEvent change in batch.Events)
-        {
-            if (change.Kind == WatchEventKind.Delete)
-                values.Remove(change.Item.KeyText);
-            else
-                values[change.Item.KeyText] = change.Item.ValueText;
-        }
+        bool matters = batch.IsSnapshot;
+        foreach ((WatchEventKind kind, KeyValue item) in batch.Events.Select(static change => (change.Kind, change.Item)))
+            matters |= kind == WatchEventKind.Delete ? values.Remove(item.KeyText) : Put(values, item.Key, item.Value, item.LeaseId);
+        return matters;
+    }
+
+    /// <returns>False if the key is no setting, and was none before.</returns>
+    private bool Put(Dictionary<string, string> values, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, long lease)
+    {
+        string name = Encoding.UTF8.GetString(key.Span);
+        if (LockKey.Of(key, lease) is not null || ProtectionKey.Is(key.Span, value.Span))
+            return values.Remove(name);
+        values[name] = reader.TextOf(value);
+        return true;
     }
 }

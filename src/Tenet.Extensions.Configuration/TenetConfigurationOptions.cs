@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+
 namespace Tenet.Extensions.Configuration;
 
 /// <summary>Options for converting keys to settings.</summary>
@@ -31,8 +33,14 @@ public sealed class TenetConfigurationOptions
     public string? CacheFile { get; set; }
 
     /// <summary>
-    /// Called when settings could not be read or followed, and when a value does not match the <see cref="Format"/>. The last good settings
-    /// stay, and another attempt follows. Without a callback, each failure is a line on standard error.
+    /// Checks settings before the application sees them, and refuses them by throwing. The last good settings then stay, all of them, until a later
+    /// change passes. It gets the settings of this source alone, and must not reload the configuration.
+    /// </summary>
+    public Action<IConfiguration>? Validate { get; set; }
+
+    /// <summary>
+    /// Called when settings could not be read or followed, when a value does not match the <see cref="Format"/>, and when <see cref="Validate"/> throws.
+    /// The last good settings stay, and another attempt follows. Without a callback, each failure is a line on standard error.
     /// </summary>
     public Action<Exception>? Failed { get; set; }
 }

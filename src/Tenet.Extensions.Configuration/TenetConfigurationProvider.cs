@@ -23,6 +23,9 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
     private readonly Lock _lock = new();
     private readonly List<Action> _callbacks = [];
     private Settings _settings;
+
+    /// <summary>What the cluster has, while the application's validation refuses it.</summary>
+    private Settings? _refused;
     private CancellationTokenSource? _follower;
     private bool _isCached;
 
@@ -31,12 +34,13 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
         (_prefix, _options, _members) = (prefix, options, members);
         _ownClient = ownsClient ? client : null;
         _reports = new FailureReports(prefix, options);
-        _keys = new SettingsKeys(client, prefix, _reports);
-        _settings = new Settings(prefix, new ValueReader(options));
+        ValueReader reader = new(options);
+        _keys = new SettingsKeys(client, prefix, reader, _reports);
+        _settings = new Settings(prefix, reader);
     }
 
     /// <summary>Reads the settings and waits for them. Only the first load throws; a later one reports its failure and keeps the settings.</summary>
-    /// <exception cref="InvalidOperationException">The keys cannot be read, and the settings are neither optional nor cached.</exception>
+    /// <exception cref="InvalidOperationException">The keys cannot be read or fail validation, and the settings are neither optional nor cached.</exception>
     /// <exception cref="FormatException">A value is malformed, and the settings are neither optional nor cached.</exception>
     public override void Load()
     {
@@ -107,7 +111,10 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
             return;
         }
 
-        Accept(isFirst ? FirstSettings(values) : _settings.Next(values));
+        if (isFirst)
+            Start(FirstSettings(values));
+        else
+            Offer(values);
         Follow(null);
     }
 
@@ -143,6 +150,52 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
         return _options.Optional ? first : throw new FormatException(CannotBeRead(malformed), malformed);
     }
 
+    private void Start(Settings first)
+    {
+        if (RefusalOf(first) is not { } refusal)
+        {
+            Accept(first);
+            return;
+        }
+
+        Settings? cached = ReadCache();
+        if (cached is null && !_options.Optional)
+            throw new InvalidOperationException($"the settings below '{_prefix}' fail validation: {refusal.Message}", refusal);
+        Report(cached is null ? "fail validation, and are not loaded yet" : "fail validation, so they come from the cache file", refusal);
+        _refused = first;
+        Show(cached ?? _settings);
+    }
+
+    /// <summary>Accepts what the cluster has now, unless the application refuses it. A refusal is reported once.</summary>
+    private void Offer(IReadOnlyDictionary<string, string> values)
+    {
+        Settings next = _settings.Next(values);
+        if (_refused?.IsSameAs(next) == true)
+            return;
+        _refused = null;
+        if (next.IsSameAs(_settings) || RefusalOf(next) is not { } refusal)
+        {
+            Accept(next);
+            return;
+        }
+
+        _refused = next;
+        Report("fail validation, so the last good ones stay", refusal);
+    }
+
+    private Exception? RefusalOf(Settings settings)
+    {
+        try
+        {
+            _options.Validate?.Invoke(new ConfigurationBuilder().AddInMemoryCollection(settings.ByName).Build());
+            return null;
+        }
+        catch (Exception refusal)
+        {
+            return refusal;
+        }
+    }
+
     private void StartWithoutCluster(Exception failure)
     {
         Settings? cached = ReadCache();
@@ -153,7 +206,7 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
         Follow(failure);
     }
 
-    private string CannotBeRead(Exception cause) => $"the settings below '{_prefix}' cannot be read: {cause.Message}";
+    private string CannotBeRead(Exception cause) => $"the settings below '{_prefix}' cannot be read: {FailureReports.TextOf(cause)}";
 
     /// <summary>
     /// Replaces the follower, which may hold changes that are older than what was just read. Revisions cannot tell, because a restore sets them
@@ -167,7 +220,7 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
         CancellationToken stop = _follower.Token;
         _ = Task.Run(() => _keys.FollowAsync(Changed, reported, stop), stop);
 
-        void Changed(IReadOnlyDictionary<string, string> values) => Update(() => Accept(_settings.Next(values)), stop);
+        void Changed(IReadOnlyDictionary<string, string> values) => Update(() => Offer(values), stop);
     }
 
     private void Accept(Settings next)
@@ -213,7 +266,8 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
         try
         {
             Settings cached = _settings.Next(SettingsFile.Read(_options.CacheFile, _prefix));
-            return cached.Malformed is [var malformed, ..] ? throw malformed : cached;
+            Exception? fault = cached.Malformed is [var malformed, ..] ? malformed : RefusalOf(cached);
+            return fault is null ? cached : throw fault;
         }
         catch (Exception failure)
         {

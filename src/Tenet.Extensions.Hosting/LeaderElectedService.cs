@@ -19,6 +19,9 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
     // The logging generator of .NET 8 does not find a logger in a primary constructor.
     private readonly ILogger _log = log;
 
+    /// <summary>The client that elects, for the work to use too.</summary>
+    protected TenetClient Client { get; } = client;
+
     /// <summary>The name of this instance that others see.</summary>
     protected string Candidate { get; } = candidate ?? $"{Environment.MachineName}/{Environment.ProcessId}";
 
@@ -49,7 +52,7 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
                 if (await CampaignAsync(stoppingToken).ConfigureAwait(false) is not { } leadership)
                     return;
                 TimeSpan pause = await LeadAndResignAsync(leadership, stoppingToken).ConfigureAwait(false);
-                await Task.Delay(pause, client.TimeProvider, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(pause, Client.TimeProvider, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
@@ -59,7 +62,7 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
             {
                 // Leadership was resigned, so another instance may go on.
                 LogFailed(failure, Candidate, election);
-                await Task.Delay(s_pause, client.TimeProvider, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(s_pause, Client.TimeProvider, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -69,7 +72,7 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
     {
         try
         {
-            return await client.Elections.CampaignAsync(election, Candidate, new LockOptions { TimeToLive = TimeToLive }, stop).ConfigureAwait(false);
+            return await Client.Elections.CampaignAsync(election, Candidate, new LockOptions { TimeToLive = TimeToLive }, stop).ConfigureAwait(false);
         }
         catch (ClientDisposedException)
         {
@@ -102,7 +105,7 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
         finally
         {
             Task resigning = leadership.DisposeAsync().AsTask();
-            await resigning.WaitAsync(s_resignTimeout, client.TimeProvider, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await resigning.WaitAsync(s_resignTimeout, Client.TimeProvider, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -42,6 +42,7 @@ internal sealed partial class ServiceRegistration(
     {
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _stopping.Token, lifetime?.ApplicationStopping ?? default);
         await WaitForStartAsync(stop.Token).ConfigureAwait(false);
+        string? reported = null;
         while (!stop.IsCancellationRequested)
         {
             // Runs beside the attempt: a key that stood for a while comes back at once, but there is at most one attempt a second.
@@ -49,6 +50,7 @@ internal sealed partial class ServiceRegistration(
             try
             {
                 await RegisterUntilLostAsync(stop.Token).ConfigureAwait(false);
+                reported = null;
                 LogLost(key);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -62,7 +64,9 @@ internal sealed partial class ServiceRegistration(
             }
             catch (Exception failure)
             {
-                LogFailed(failure, key);
+                // A missing permission lasts, and would fill the log with a warning a second.
+                LogFailed(failure.Message == reported ? LogLevel.Debug : LogLevel.Warning, failure, key);
+                reported = failure.Message;
             }
 
             await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -119,8 +123,8 @@ internal sealed partial class ServiceRegistration(
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "{Key} could not be registered; trying again")]
-    private partial void LogFailed(Exception failure, string key);
+    [LoggerMessage("{Key} could not be registered; trying again")]
+    private partial void LogFailed(LogLevel level, Exception failure, string key);
 
     [LoggerMessage(LogLevel.Warning, "{Key} was deleted or lost its lease; registering it again")]
     private partial void LogLost(string key);

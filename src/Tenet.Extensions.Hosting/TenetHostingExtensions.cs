@@ -14,7 +14,10 @@ public static class TenetHostingExtensions
     private static readonly TimeSpan s_timeToLive = TimeSpan.FromSeconds(10);
 
     /// <summary>Registers an instance of a service while the host runs: the key <c>services/SERVICE/ADDRESS</c> has the address as its value.</summary>
-    /// <remarks>The key is written after the host has started, written again if it is lost, and deleted before the host stops its services.</remarks>
+    /// <remarks>
+    /// The key lies below the client's <see cref="TenetClientOptions.Prefix"/>. It is written after the host has started, written again if it is lost,
+    /// and deleted before the host stops its services.
+    /// </remarks>
     /// <param name="services">The services, with a <see cref="TenetClient"/>.</param>
     /// <param name="service">The name of the service.</param>
     /// <param name="address">The address of this instance.</param>

@@ -35,8 +35,14 @@ public sealed class AuthTests
         Assert.Equal("1", (await alice.Kv.GetAsync("open/a"))!.ValueText);
         CallException denied = await Assert.ThrowsAsync<AccessDeniedException>(() => alice.Kv.PutAsync("open/a", "2"));
         Assert.Equal((StatusCode.PermissionDenied, EtcdErrors.PermissionDenied.Message), (denied.Code, denied.Message));
-        await using IAsyncEnumerator<WatchEvent> secret = alice.Watch.EventsAsync(KeyRange.Single("secret")).GetAsyncEnumerator();
-        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await Assert.ThrowsAsync<AccessDeniedException>(async () => await secret.MoveNextAsync())).Message);
+        Assert.Contains("permission denied (the user \"alice\" asked to write \"open/a\")", denied.ToString(), StringComparison.Ordinal);
+        await using IAsyncEnumerator<WatchEvent> secret = alice.WithPrefix("top/").Watch.EventsAsync(KeyRange.Prefix("secret/")).GetAsyncEnumerator();
+        AccessDeniedException unwatched = await Assert.ThrowsAsync<AccessDeniedException>(async () => await secret.MoveNextAsync());
+        Assert.Equal((EtcdErrors.PermissionDenied.Message, "the user \"alice\" asked to watch the prefix \"top/secret/\""), (unwatched.Message, unwatched.Attempt));
+
+        // A refused put with a TTL leaves no lease behind.
+        await Assert.ThrowsAsync<AccessDeniedException>(() => alice.Kv.PutAsync("open/a", "2", new() { TimeToLive = TimeSpan.FromHours(1) }));
+        Assert.Empty(await root.Leases.ListAsync());
 
         // After a restart no simple token is known; after a change of the rules every token is old.
         ValueTask<bool> next = events.MoveNextAsync();

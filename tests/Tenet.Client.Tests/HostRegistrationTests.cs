@@ -190,6 +190,15 @@ public sealed class HostRegistrationTests
         Assert.Equal(HealthStatus.Unhealthy, await HealthAsync(host));
     }
 
+    [Fact]
+    public async Task A_service_that_can_do_without_the_cluster_is_degraded_and_does_not_wait_for_the_call_timeout()
+    {
+        HostApplicationBuilder builder = Builder(("ConnectionStrings:etcd", $"Endpoints=127.0.0.1:{Ports.Next()};CallTimeout=1h;HealthFailureStatus=degraded"));
+        builder.AddTenetClient("etcd");
+        using IHost host = builder.Build();
+        Assert.Equal(HealthStatus.Degraded, await HealthAsync(host).WaitAsync(Eventually.Limit));
+    }
+
     private static async Task<HealthStatus> HealthAsync(IHost host)
     {
         HealthReport report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();

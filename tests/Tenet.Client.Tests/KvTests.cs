@@ -11,6 +11,23 @@ public sealed class KvTests(SharedServers servers)
     [Theory]
     [OnTenet]
     [OnEtcd]
+    public async Task A_put_with_a_time_to_live_has_a_lease_of_its_own(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        PutOptions expiring = new() { TimeToLive = TimeSpan.FromSeconds(600.1) };
+        await client.WithPrefix("kv/").Kv.PutAsync("expiring", "a", expiring);
+
+        LeaseStatus lease = (await client.Leases.StatusAsync((await client.Kv.GetAsync("kv/expiring"))!.LeaseId, keys: true))!;
+        Assert.Equal((TimeSpan.FromSeconds(601), 1), (lease.Granted, lease.Keys.Count));
+        foreach (PutOptions wrong in (PutOptions[])[expiring with { LeaseId = lease.Id }, expiring with { KeepLease = true }, new() { TimeToLive = TimeSpan.Zero }])
+            await Assert.ThrowsAsync<ArgumentException>(() => client.Kv.PutAsync("kv/expiring", "b", wrong));
+        Assert.Throws<ArgumentException>(() => Operation.Put("kv/expiring", "b", expiring));
+        await client.Leases.RevokeAsync(lease.Id);
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
     public async Task A_value_written_as_text_is_read_as_bytes_and_the_other_way_round(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);

@@ -112,6 +112,20 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
     }
 
     [BrowserFact]
+    public async Task A_held_lock_is_left_out_unless_it_is_asked_for()
+    {
+        await Store.Kv.PutAsync("/limit", "5");
+        await Store.Kv.PutAsync("/limit", "5000");
+        await using HeldLock held = await Store.Locks.AcquireAsync("/locks/report");
+        await using Window window = await OpenAsync();
+        await window.OpenRollbackAsync("/", "2");
+        await window.CountsAsync("1 to change, 1 left out");
+        await window.Field("Also change locks and elections").CheckAsync();
+        await window.AcceptAsync("1 to delete, 1 to change", "Roll back");
+        await Store.HoldsAsync("/limit=5");
+    }
+
+    [BrowserFact]
     public async Task A_service_that_has_registered_again_keeps_its_lease_and_leased_keys_can_be_kept()
     {
         long old = (await Store.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;

@@ -34,6 +34,7 @@ internal static class NoteReports
     {
         "left_out_expired" => $"{note.Text}. --restore-expired brings them back without one",
         "left_out_leased" => $"{note.Text} and --keep-leased is set",
+        "left_out_locks" => $"{note.Text}. --include-locks rolls them back too",
         _ => note.Text,
     };
 }

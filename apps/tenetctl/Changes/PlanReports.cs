@@ -9,7 +9,7 @@ using Tenet.Foundation.Text;
 
 namespace Tenet.Ctl.Changes;
 
-/// <summary>The preview of a plan and its outcome, as text and as JSON. Neither shows a value.</summary>
+/// <summary>The preview of a plan and its outcome, as text and as JSON. Only the text can show values.</summary>
 internal static class PlanReports
 {
     public static string Keys(long count) => count == 1 ? "1 key" : $"{count:N0} keys";
@@ -33,7 +33,12 @@ internal static class PlanReports
         foreach (ChangeKind kind in ChangePlan.Kinds)
         {
             foreach (Change change in Shown(plan, kind, shownMax))
+            {
                 output.Line($"  {Verb(kind)}  {PrintedText.Name(change.Key.Span)}{Details(change)}");
+                foreach (string line in shown.ShowsValues && change.After is { } after ? ValueDifference.Lines(change.Key, change.Before?.Value, after.Value, showsSecrets: false) : [])
+                    output.Line($"      {line}");
+            }
+
             if (plan.CountOf(kind) > shownMax)
                 output.Line($"  {Verb(kind)}  ... and {plan.CountOf(kind) - shownMax:N0} more (--show=0 lists all)");
         }

@@ -14,6 +14,9 @@ namespace Tenet.Ctl.Changes;
 /// <summary>Shows a plan, asks, writes it, and says what was done and how to undo it.</summary>
 internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags flags)
 {
+    /// <summary>True to write nothing, whatever the flags say.</summary>
+    public bool IsPreviewOnly { get; init; }
+
     private bool IsJson => session.Display.Format == OutputFormat.Json;
 
     /// <summary>Refuses other formats than text and JSON. A command calls it before it reads much.</summary>
@@ -35,7 +38,7 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         if (shown.Warning is { } warning)
             Warn(warning);
 
-        if (flags.DryRun.Value || plan.Count == 0)
+        if (flags.DryRun.Value || IsPreviewOnly || plan.Count == 0)
         {
             ShowUnwritten(shown);
             return;

@@ -21,6 +21,9 @@ internal sealed record ShownPlan(ChangePlan Plan, string Title)
     /// <summary>True if the user may read only some of the selected keys.</summary>
     public bool IsRestricted { get; init; }
 
+    /// <summary>True if the text of the preview shows what is written. The plan then has the live values.</summary>
+    public bool ShowsValues { get; init; }
+
     public bool NeedsStoppedControllers { get; init; }
 
     /// <summary>True if a flag has confirmed that.</summary>
@@ -32,6 +35,6 @@ internal sealed record ShownPlan(ChangePlan Plan, string Title)
     /// <summary>What all keys begin with. The undo names it, because a user may be allowed to list only the changes there.</summary>
     public required ByteString Prefix { get; init; }
 
-    /// <summary>The flags that give the prefix another meaning.</summary>
+    /// <summary>The flags that say which keys of the prefix are meant.</summary>
     public IEnumerable<string> KeyWords { get; init; } = [];
 }

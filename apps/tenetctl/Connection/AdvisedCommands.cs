@@ -16,11 +16,10 @@ internal sealed class AdvisedCommands(GlobalFlags globals, string? endpoint)
         if (endpoint is null)
             return string.Join(' ', [CommandTree.Name, .. flags, arguments]);
         string url = UndoCommand.Quoted(RawText.Encode(endpoint));
-        string start = IsInEnvironment(globals.Endpoints) ? $"{VariableOf(globals.Endpoints)}={url} {CommandTree.Name}" : $"{CommandTree.Name} --endpoints={url}";
+        bool takesVariable = IsInEnvironment(globals.Endpoints) && PrintedConnection.ContextOf(globals, endpoint) is null;
+        string start = takesVariable ? $"{GlobalFlags.VariableName(globals.Endpoints)}={url} {CommandTree.Name}" : $"{CommandTree.Name} --endpoints={url}";
         return string.Join(' ', [start, .. flags, arguments]);
     }
 
-    private static bool IsInEnvironment(Flag flag) => Environment.GetEnvironmentVariable(VariableOf(flag)) is not null;
-
-    private static string VariableOf(Flag flag) => EnvironmentFlags.Variable("ETCDCTL", flag.Name);
+    private bool IsInEnvironment(Flag flag) => globals.Variables.Contains(GlobalFlags.VariableName(flag));
 }

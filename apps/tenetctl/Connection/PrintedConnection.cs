@@ -20,9 +20,31 @@ internal static partial class PrintedConnection
         ];
 
         // A context gives its files only to its own endpoints, so for another member they are spelled out.
-        bool leavesContext = member is not null && globals.UsedContext is { } used && !globals.Contexts.Read(used).Has(member);
-        IEnumerable<string> typed = flags.Where(flag => IsTyped(globals, flag) || (leavesContext && globals.IsFilled(flag))).Select(flag => Word(flag, ValueOf(flag, globals)));
-        return !leavesContext && ContextOf(globals) is { } context ? typed.Prepend(Word(globals.Context, context)) : typed;
+        bool leavesContext = LeavesContext(globals, member);
+        string? context = ContextOf(globals, member);
+        IEnumerable<string> spelled = flags.Where(IsSpelled).Select(flag => Word(flag, ValueOf(flag, globals)));
+        return context is null ? spelled : spelled.Prepend(Word(globals.Context, context));
+
+        // A flag beside its variable is an error, unless --context sets that variable aside.
+        bool IsSpelled(Flag flag) => flag switch
+        {
+            _ when globals.IsFilled(flag) => leavesContext,
+            _ when globals.IsFromVariable(flag) => context is not null && globals.OfContext.Contains(flag),
+            _ => flag.IsGiven,
+        };
+    }
+
+    /// <summary>The context that a printed command names; null for none.</summary>
+    public static string? ContextOf(GlobalFlags globals, string? member)
+    {
+        // Variables that --context has set aside must not count in the printed command either.
+        bool hasIgnoredVariables = globals.Context.IsGiven && globals.OfContext.Prepend(globals.Context).Any(flag => globals.VariableOf(flag) is not null);
+        if (LeavesContext(globals, member))
+            return hasIgnoredVariables ? ContextStore.Local : null;
+
+        // Without a context, the name matters only to a user who has others, and whose flags name no cluster.
+        bool namesCluster = globals.DiscoverySrv.IsGiven || (globals.Endpoints.IsGiven && !globals.IsFilled(globals.Endpoints));
+        return globals.UsedContext ?? (hasIgnoredVariables || (!namesCluster && globals.Contexts.Names.Count > 0) ? ContextStore.Local : null);
     }
 
     /// <summary>
@@ -55,16 +77,7 @@ internal static partial class PrintedConnection
 
     private static string Line(GlobalFlags globals, string arguments) => string.Join(' ', [CommandTree.Name, .. Flags(globals), arguments]);
 
-    /// <summary>Without a context, the name matters only to a user who has others, and whose flags name no cluster.</summary>
-    private static string? ContextOf(GlobalFlags globals)
-    {
-        bool namesCluster = globals.DiscoverySrv.IsGiven || (globals.Endpoints.IsGiven && !globals.IsFilled(globals.Endpoints));
-        return globals.UsedContext ?? (!namesCluster && globals.Contexts.Names.Count > 0 ? ContextStore.Local : null);
-    }
-
-    /// <summary>A flag beside its variable is an error.</summary>
-    private static bool IsTyped(GlobalFlags globals, Flag flag) =>
-        flag.IsGiven && !globals.IsFilled(flag) && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(EnvironmentFlags.Variable("ETCDCTL", flag.Name)));
+    private static bool LeavesContext(GlobalFlags globals, string? member) => member is not null && globals.UsedContext is { } used && !globals.Contexts.Read(used).Has(member);
 
     private static string Word(Flag flag, string value) => $"--{flag.Name}={UndoCommand.Quoted(RawText.Encode(value))}";
 

@@ -1,4 +1,3 @@
-using System.Collections;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
@@ -84,15 +83,17 @@ internal sealed class Session : IAsyncDisposable
     public static async Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, bool isForOneMember, params string[] knownVariables)
     {
         CommandConsole console = invocation.Console;
-        IDictionary variables = Environment.GetEnvironmentVariables();
         // Most scripts set this variable, which once chose between two versions of the API.
-        string[] known = variables[ApiVariable] is "3" ? [.. knownVariables, ApiVariable] : knownVariables;
-        EnvironmentFlags.Apply("ETCDCTL", flags.All.All.Where(flag => flag != flags.Context), variables, new WarningLog(console.Error), [.. known, ContextChoice.Variable]);
+        string[] known = flags.Variables[ApiVariable] is "3" ? [.. knownVariables, ApiVariable] : knownVariables;
+        flags.ReadVariables(new WarningLog(console.Error), known);
         ContextChoice.Complete(flags, console.Error);
+
+        // What was set aside is said before the command acts.
+        console.Error.Flush();
         if (flags.Debug.Value)
         {
             foreach (Flag flag in flags.All.All.Where(flag => flag != flags.Context).OrderBy(static flag => flag.Name, StringComparer.Ordinal))
-                console.Error.Line($"{EnvironmentFlags.Variable("ETCDCTL", flag.Name)}={Shown(flags, flag)}");
+                console.Error.Line($"{GlobalFlags.VariableName(flag)}={Shown(flags, flag)}");
             if (flags.UsedContext is { } context)
                 console.Error.Line($"{ContextChoice.Variable}={context}");
         }

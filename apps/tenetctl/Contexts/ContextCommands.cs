@@ -15,8 +15,9 @@ internal static class ContextCommands
         Description = $"""
             Names the clusters that you work with, and chooses one. A context has the endpoints, the CA, a certificate and its key.
 
-            A command uses the context of --context, else that of {ContextChoice.Variable}, else the current one. Flags and their variables win over
-            it, and with other endpoints than its own, it is not used at all. The context "{ContextStore.Local}" is always there: it is this machine's member.
+            --context is obeyed whatever variables are set. Without it, a command uses the context of {ContextChoice.Variable}, else the current one.
+            Flags and their variables win over those two, and with other endpoints than its own, such a context is not used at all.
+            The context "{ContextStore.Local}" is always there: it is this machine's member.
             """,
         Example = """
             tenetctl context add prod app/connection.json
@@ -45,6 +46,7 @@ internal static class ContextCommands
     {
         Example = "tenetctl context use prod",
         CheckArguments = OneName,
+        CompleteArgument = _ => Task.FromResult(Completions.Contexts(globals)),
         Run = invocation =>
         {
             string name = invocation.Arguments[0];
@@ -91,6 +93,7 @@ internal static class ContextCommands
     {
         Example = "tenetctl context remove staging",
         CheckArguments = OneName,
+        CompleteArgument = _ => Task.FromResult<IEnumerable<string>>(globals.Contexts.Names),
         Run = invocation =>
         {
             string name = invocation.Arguments[0];

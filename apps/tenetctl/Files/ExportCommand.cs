@@ -7,8 +7,8 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
 using Tenet.Ctl.Times;
+using Tenet.KeyFiles;
 using Tenet.Offline.Output;
-using Tenet.Undo.KeyFiles;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Files;
@@ -20,7 +20,11 @@ internal sealed class ExportCommand
     private readonly Flag<string> _format;
     private readonly Flag<long> _revision;
     private readonly Flag<string> _at;
+    private readonly Flag<bool> _locks;
     private readonly SelectorFlags _selector;
+
+    /// <summary>The keys of locks that were left out.</summary>
+    private long _lockKeys;
 
     private ExportCommand(FlagSet flags)
     {
@@ -29,6 +33,7 @@ internal sealed class ExportCommand
         _format.Words = ["json", "yaml"];
         _revision = flags.Integer("rev", 0, "export the keys as they were at this revision");
         _at = flags.Text("at", "", "export the keys as they were at this time, such as 10m or 2026-12-24T18:00:00Z");
+        _locks = flags.Switch("include-locks", false, "export the keys of locks and elections too");
         _selector = new(flags);
     }
 
@@ -42,7 +47,7 @@ internal sealed class ExportCommand
 
                 With --only or --since, it writes what the selected changes have overwritten or deleted.
 
-                `import` gives the same bytes back. The file has no leases, history or users.
+                `import` gives the same bytes back. The file has no leases, locks, history or users.
                 """,
             Example = "  tenetctl export /app/ -o app.yaml\n  tenetctl export /app/ --at 10m > before.json\n  tenetctl export --only 4711 -o deleted.json",
         };
@@ -110,8 +115,10 @@ internal sealed class ExportCommand
         {
             using ExportedKeys keys = new(selection, moment);
             await session.ReadPastAsync(keys.FindAsync);
-            Totals totals = await session.ReadPastAsync(_ => SaveAsync(keys.ReadAsync(), format, invocation));
+            Totals totals = await session.ReadPastAsync(_ => SaveAsync(keys.ReadAsync().Where(IsWanted), format, invocation));
             Report(invocation.Console.Error, totals, keys);
+            if (_lockKeys > 0)
+                invocation.Console.Error.Line($"Left out: {PlanReports.Keys(_lockKeys)} of locks or elections. --include-locks exports them too.");
             keys.Omissions.Report(invocation.Console);
             return ExitCode.Success;
         }
@@ -132,6 +139,15 @@ internal sealed class ExportCommand
             // This is how .NET reports EFBIG.
             throw new CommandException(ExitCode.InputOutput, "cannot write the export: file too large. Choose another file system, or export prefix by prefix", failure);
         }
+    }
+
+    /// <summary>An import would write the key of a lock without its lease, and Go's clients would wait for it for ever.</summary>
+    private bool IsWanted(KeyValue pair)
+    {
+        if (_locks.Value || !LockKey.Is(pair))
+            return true;
+        _lockKeys++;
+        return false;
     }
 
     private async Task<Totals> SaveAsync(IAsyncEnumerable<KeyValue> pairs, KeyFileFormat format, Invocation invocation)

@@ -8,15 +8,15 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
 using Tenet.Foundation.Text;
+using Tenet.KeyFiles;
 using Tenet.Offline.Output;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Undo.KeyFiles;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Files;
 
 /// <summary>Compares the entries of a file with the cluster. It reads only their keys, so it needs no other permission and no old revision.</summary>
-internal sealed class ImportPlanner(Session session, bool onlyNew)
+internal sealed class ImportPlanner(Session session, bool onlyNew, bool keepsLiveValues)
 {
     /// <summary>A value of this size fits the limit of requests of any usable cluster.</summary>
     private const int SmallBytesMax = 16 << 10;
@@ -34,7 +34,7 @@ internal sealed class ImportPlanner(Session session, bool onlyNew)
     /// <exception cref="CallException">The keys cannot be read.</exception>
     public async Task<ChangePlan> PlanAsync(List<KeyFileEntry> entries)
     {
-        ChangePlan plan = new((await session.TryCallAsync(KvMethods.Txn, Reads(entries.Take(1)), session.Bounded)).Header);
+        ChangePlan plan = new((await session.TryCallAsync(KvMethods.Txn, Reads(entries.Take(1)), session.Bounded)).Header) { KeepsLiveValues = keepsLiveValues };
         try
         {
             plan.Notes.AddRange(_leased, _left, _equal);
@@ -54,6 +54,13 @@ internal sealed class ImportPlanner(Session session, bool onlyNew)
             plan.Dispose();
             throw;
         }
+    }
+
+    /// <exception cref="CommandException">The answer is from another cluster.</exception>
+    public static void RequireCluster(ulong clusterId, ResponseHeader answer)
+    {
+        if (answer.ClusterId != clusterId)
+            throw new CommandException(ExitCode.Error, $"the endpoints belong to two clusters, {HexId.Text(clusterId)} and {HexId.Text(answer.ClusterId)}. Name the members of one");
     }
 
     private static int SizeOf(KeyFileEntry entry) => (2 * entry.Key.Length) + entry.Value.Length;
@@ -95,8 +102,7 @@ internal sealed class ImportPlanner(Session session, bool onlyNew)
             try
             {
                 TxnResponse response = await session.TryCallAsync(KvMethods.Txn, Reads(entries.GetRange(first, count)), session.Bounded);
-                if (response.Header.ClusterId != clusterId)
-                    throw new CommandException(ExitCode.Error, $"the endpoints belong to two clusters, {HexId.Text(clusterId)} and {HexId.Text(response.Header.ClusterId)}. Name the members of one");
+                RequireCluster(clusterId, response.Header);
                 return response.Responses.Select(static one => one.ResponseRange.Kvs.FirstOrDefault());
             }
             catch (TooLargeException) when (count > 1)

@@ -1,7 +1,11 @@
 using Google.Protobuf;
+using Tenet.Client;
+using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Times;
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Keys;
@@ -28,14 +32,16 @@ internal static class PutCommand
 
                   $ put <key> < file
                 """,
-            Example = "tenetctl put /app/name shop\ntenetctl put /app/logo < logo.png",
+            Example = "tenetctl put /app/name shop\ntenetctl put /app/maintenance on --ttl 30m\ntenetctl put /app/logo < logo.png",
         };
         PutFlags flags = new(command.Flags);
+        Flag<string> ttl = command.Flags.Text("ttl", "", "delete the key after this time, such as 30s or 2h. It gets a lease of its own");
         command.Run = async invocation =>
         {
+            TimeSpan? timeToLive = TimeToLiveOf(ttl, flags);
             PutRequest request = Request(flags, invocation.Arguments, invocation.Console.In);
             await using Session session = await Session.OpenAsync(globals, invocation);
-            session.Display.Show(KeyReports.Put(await session.CallAsync(KvMethods.Put, request)));
+            session.Display.Show(KeyReports.Put(await SendAsync(session, request, timeToLive)));
             return ExitCode.Success;
         };
         return command;
@@ -60,6 +66,33 @@ internal static class PutCommand
             request.Value = arguments.Count > 1 ? Bytes.Of(arguments[1]) : FromInput(input);
         request.Lease = LeaseText.Parse(flags.Lease.Value);
         return request;
+    }
+
+    /// <summary>A bare number is seconds, as for <c>lease grant</c> and <c>lock --ttl</c>.</summary>
+    private static TimeSpan? TimeToLiveOf(Flag<string> ttl, PutFlags flags)
+    {
+        if (!ttl.IsGiven)
+            return null;
+        PastCalls.RequireOne(ttl, flags.Lease);
+        PastCalls.RequireOne(ttl, flags.IgnoreLease);
+        string text = ttl.Value.All(char.IsAsciiDigit) ? ttl.Value + "s" : ttl.Value;
+        return DurationText.TryParse(text, out TimeSpan time, out _) && time > TimeSpan.Zero
+            ? time
+            : throw new CommandException(ExitCode.BadArguments, $"--ttl must be a time above zero, such as 30s or 2h, and not {GoQuote.Text(ttl.Value)}");
+    }
+
+    private static async Task<PutResponse> SendAsync(Session session, PutRequest request, TimeSpan? timeToLive)
+    {
+        if (timeToLive is not { } time)
+            return await session.CallAsync(KvMethods.Put, request);
+        try
+        {
+            return await ExpiringPut.SendAsync(session.Calls, request, time, session.Bounded, session.Cancellation);
+        }
+        catch (CallException failure)
+        {
+            throw session.ToCommandException(failure);
+        }
     }
 
     private static ByteString FromInput(InputReader input) =>

@@ -11,6 +11,7 @@ internal static class MoveLeaderCommand
 {
     public static Command Create(GlobalFlags globals) => new("move-leader <member>", "Makes another member the leader, given by its name or ID")
     {
+        CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
         Group = CommandGroups.Cluster,
         Example = "tenetctl move-leader n2",
         Run = async invocation =>

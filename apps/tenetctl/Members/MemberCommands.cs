@@ -37,6 +37,7 @@ internal static class MemberCommands
 
     private static Command Remove(GlobalFlags globals) => new("remove <member>", "Removes a member, given by its name or ID")
     {
+        CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
         Example = "tenetctl member remove n3\ntenetctl member remove 8e9e05c52164694d",
         Run = async invocation =>
         {
@@ -71,6 +72,7 @@ internal static class MemberCommands
     {
         Command command = new("update <member> [options]", "Changes the peer URLs of a member, given by its name or ID")
         {
+            CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
             Example = "tenetctl member update n3 --peer-urls http://10.0.0.9:2380",
         };
         Flag<string> peerUrls = command.Flags.Text("peer-urls", "", "comma separated peer URLs for the updated member.");
@@ -113,6 +115,7 @@ internal static class MemberCommands
 
     private static Command Promote(GlobalFlags globals) => new("promote <member>", "Gives a vote to a learner, given by its name or ID")
     {
+        CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
         Example = "tenetctl member promote n4",
         Run = async invocation =>
         {

@@ -14,6 +14,7 @@ internal static class MemberReplaceCommand
     {
         Command command = new("replace <member> [options]", "Replaces a member by a new one")
         {
+            CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
             Description = """
                 Replaces a member, given by its name or ID, by a new one with other data and peer URLs. etcdctl does not have this command.
 

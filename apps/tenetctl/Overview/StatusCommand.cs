@@ -50,7 +50,7 @@ internal static class StatusCommand
         HealthVerdict verdict = ClusterVerdict.Of(survey);
         foreach (Finding finding in verdict.Findings)
             finding.Remedy = session.InAdvice(finding.Remedy);
-        Show(session, survey, verdict);
+        Show(session, survey, verdict, globals.UsedContext);
         if (survey.IsUnlisted)
             await session.CheckConnectionAsync(session.Cancellation);
         if (bundle is not null)
@@ -75,14 +75,14 @@ internal static class StatusCommand
         }
     }
 
-    private static void Show(Session session, HealthSurvey survey, HealthVerdict verdict)
+    private static void Show(Session session, HealthSurvey survey, HealthVerdict verdict, string? context)
     {
         OutputWriter output = session.Console.Out;
         bool hasColour = session.Console.OutputIsTerminal && Environment.GetEnvironmentVariable("NO_COLOR") is null or "" && Environment.GetEnvironmentVariable("TERM") != "dumb";
         if (session.Display.Format == OutputFormat.Json)
-            StatusJson.Write(output.Stream, survey, verdict, details: null);
+            StatusJson.Write(output.Stream, survey, verdict, details: null, context);
         else
-            output.Line(string.Join('\n', new StatusScreen(survey, verdict, hasColour).Lines()));
+            output.Line(string.Join('\n', new StatusScreen(survey, verdict, hasColour) { Context = context }.Lines()));
         output.Flush();
     }
 }

@@ -19,14 +19,15 @@ internal sealed class StatusJson(Utf8JsonWriter json)
     /// <param name="survey">The facts.</param>
     /// <param name="verdict">The findings.</param>
     /// <param name="details">For a bundle, those of each member. A bundle is indented, so that it can be read before it is sent.</param>
-    public static void Write(Stream output, HealthSurvey survey, HealthVerdict verdict, (MemberDetails Details, string Lack)[]? details)
+    /// <param name="context">The context that has led to this cluster; null for none.</param>
+    public static void Write(Stream output, HealthSurvey survey, HealthVerdict verdict, (MemberDetails Details, string Lack)[]? details, string? context = null)
     {
         using (Utf8JsonWriter writer = new(output, new JsonWriterOptions { Indented = details is not null, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
-            new StatusJson(writer).WriteAll(survey, verdict, details);
+            new StatusJson(writer).WriteAll(survey, verdict, details, context);
         output.Write("\n"u8);
     }
 
-    private void WriteAll(HealthSurvey survey, HealthVerdict verdict, (MemberDetails Details, string Lack)[]? details)
+    private void WriteAll(HealthSurvey survey, HealthVerdict verdict, (MemberDetails Details, string Lack)[]? details, string? context)
     {
         json.WriteStartObject();
         Text("state", verdict.State);
@@ -34,6 +35,7 @@ internal sealed class StatusJson(Utf8JsonWriter json)
         Time("time", DateTimeOffset.UtcNow.ToUnixTimeSeconds());
         Text("tenetctl_version", ProductVersion.Text);
         Id("cluster_id", survey.Members.Max(static member => member.Status?.Header?.ClusterId) ?? 0);
+        Text("context", context ?? "");
         Objects("findings", verdict.Findings, WriteFinding);
         if (StatusFacts.Newest(survey) is { } report)
             Objects("fullest_quotas", report.Quotas, WriteQuota);

@@ -13,15 +13,19 @@ internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, b
     private const int LabelWidth = 14;
     private const int LevelWidth = 10;
 
+    /// <summary>The context that has led to this cluster; null for none.</summary>
+    public string? Context { get; init; }
+
     public IEnumerable<string> Lines()
     {
+        (string Label, string Text)[] facts = Context is null ? StatusFacts.Of(survey) : [("Context", Context), .. StatusFacts.Of(survey)];
         string state = verdict.State.ToUpperInvariant();
         string worst = verdict.State == ClusterVerdict.Well ? verdict.State : verdict.Findings[0].Level;
         string[][] blocks =
         [
             [.. Paragraph(state, state.Length + 2, verdict.Summary.Split(' '), worst)],
             [.. Table().Lines(survey.Members.Count, Width)],
-            [.. StatusFacts.Of(survey).SelectMany(fact => Paragraph(fact.Label, LabelWidth, Safe(fact.Text).Split(' ')))],
+            [.. facts.SelectMany(fact => Paragraph(fact.Label, LabelWidth, Safe(fact.Text).Split(' ')))],
             .. verdict.Findings.Select(Block),
         ];
         return blocks.Where(static block => block.Length > 0).SelectMany(static block => block.Prepend("")).Skip(1);

@@ -9,7 +9,11 @@ namespace Tenet.Ctl.Processes;
 /// <summary>Runs a child process for the user. It uses the output of this tool and has no input.</summary>
 internal static class ChildProcess
 {
-    public static async Task<ChildResult> RunAsync(CommandConsole console, IReadOnlyList<string> command, IReadOnlyList<(string Name, string Value)> variables)
+    /// <param name="console">It is flushed first.</param>
+    /// <param name="command">The program and its arguments.</param>
+    /// <param name="variables">They are added to the environment.</param>
+    /// <param name="stop">Ends the process and its descendants.</param>
+    public static async Task<ChildResult> RunAsync(CommandConsole console, IReadOnlyList<string> command, IReadOnlyList<(string Name, string Value)> variables, CancellationToken stop = default)
     {
         console.Out.Flush();
         console.Error.Flush();
@@ -20,8 +24,12 @@ internal static class ChildProcess
         {
             using Process process = OpenFileLimit.WithInherited(() => Process.Start(start)!);
             process.StandardInput.Close();
-            await process.WaitForExitAsync();
-            return new(process.ExitCode, process.ExitCode == 0 ? null : $"exit status {process.ExitCode}");
+            await process.WaitForExitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            bool isStopped = !process.HasExited;
+            if (isStopped)
+                await ProcessTree.StopAsync(process);
+            await process.WaitForExitAsync(CancellationToken.None);
+            return new(process.ExitCode, process.ExitCode == 0 ? null : $"exit status {process.ExitCode}") { WasStopped = isStopped };
         }
         catch (Win32Exception exception)
         {

@@ -23,15 +23,23 @@ internal sealed class Interruption : IDisposable
     public Interruption(bool hasPrinted, CancellationToken cancellation)
     {
         _source = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        // Shell scripts start background processes with this signal ignored; it must still release locks. Called before any signal is
-        // registered, because the runtime then records which ones are ignored.
         if (!hasPrinted)
-            PosixProcess.StopIgnoring(Interrupt);
+            Prepare();
         ProcessSignals.Register();
         _registrations = [PosixSignalRegistration.Create(PosixSignal.SIGINT, Taken), PosixSignalRegistration.Create(PosixSignal.SIGTERM, Taken)];
     }
 
     public CancellationToken Token => _source.Token;
+
+    /// <summary>
+    /// Shell scripts start background processes with SIGINT ignored; it must still release locks. A command that may print before it makes an
+    /// interruption calls this first, because the runtime records at its first use of the console or of a signal which ones are ignored.
+    /// </summary>
+    public static void Prepare()
+    {
+        PosixProcess.StopIgnoring(Interrupt);
+        ProcessSignals.Register();
+    }
 
     public void Dispose()
     {

@@ -17,7 +17,7 @@ internal static class ElectCommand
         Command command = new("elect <election-name> [proposal]", "Observes and participates in leader election")
         {
             Group = CommandGroups.Concurrency,
-            Example = "tenetctl elect scheduler host-1\ntenetctl elect scheduler --listen",
+            Example = "tenetctl elect /app/locks/scheduler host-1\ntenetctl elect /app/locks/scheduler --listen",
         };
         Flag<bool> listen = command.Flags.Switch("listen", 'l', false, "observation mode");
         command.Run = async invocation =>
@@ -27,6 +27,7 @@ internal static class ElectCommand
                 throw new CommandException(ExitCode.BadArguments, "elect takes one election name argument and an optional proposal argument");
             if (arguments.Count == 1 != listen.Value)
                 throw new CommandException(ExitCode.BadArguments, listen.Value ? "proposal given but -l is set" : "no proposal argument but -l not set");
+            Interruption.Prepare();
             await using Session session = await Session.OpenAsync(globals, invocation);
             using Interruption interruption = new(session.Cancellation);
             return listen.Value

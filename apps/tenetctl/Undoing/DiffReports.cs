@@ -1,6 +1,7 @@
 using Tenet.Client.Past.Changes;
 using Tenet.Client.Past.Reading;
 using Tenet.CommandLine;
+using Tenet.Ctl.Changes;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;

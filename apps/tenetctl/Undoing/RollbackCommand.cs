@@ -16,6 +16,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
     private readonly SelectorFlags _selector = new(flags) { SinceAlias = flags.Text("to", "", "the state to go back to: a revision, a time, how long ago it was, or a point") };
     private readonly Flag<bool> _all = flags.Switch("all", false, "roll back all keys of the cluster, instead of a prefix");
     private readonly Flag<bool> _keepLeased = flags.Switch("keep-leased", false, "neither change nor delete keys that have a lease");
+    private readonly Flag<bool> _locks = flags.Switch("include-locks", false, "roll back the keys of locks and elections too. A holder can lose its lock while it works");
     private readonly Flag<bool> _restoreExpired = flags.Switch("restore-expired", false, "bring back keys whose lease has ended. They get no lease, and never expire");
     private readonly Flag<bool> _controllersStopped = flags.Switch("controllers-stopped", false, "confirm that Kubernetes' controller managers and operators are stopped");
     private readonly Flag<string> _clusterId = flags.Text("cluster-id", "", "refuse any other cluster than this one. A printed undo has it, because revisions mean other writes elsewhere");
@@ -36,7 +37,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
                 It shows what it would create, change and delete, and asks. A key that changes after the preview is skipped and named. The
                 command can be interrupted and repeated, and it prints the command that undoes it.
 
-                A key gets its lease back if that still exists. A key whose lease has ended is left out.
+                Locks and elections stay as they are. Another key gets its lease back if that still exists. A key whose lease has ended is left out.
 
                 If the history is compacted, a member takes the past from its archive. etcd knows no times and no authors.
                 """,
@@ -75,7 +76,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
             HasStoppedControllers = _controllersStopped.Value,
             OnlyWarnsOfControllers = IsPlainForm(selection),
             Prefix = Bytes.Of(prefix),
-            KeyWords = _selector.KeyWords,
+            KeyWords = _selector.KeyWords.Concat(_locks.Value ? [$"--{_locks.Name}"] : []),
         });
         if (rollback.Omissions.UnknownAuthors is { } unknown)
             throw unknown.ToCommandException();
@@ -93,7 +94,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
                 ExitCode.Error, $"this is cluster {found}, and not {GoQuote.Text(_clusterId.Value)}. Nothing was written. Choose the cluster with --context or --endpoints");
         }
 
-        return await new RollbackPlanner(link) { KeepsLeased = _keepLeased.Value, RestoresExpired = _restoreExpired.Value }.PlanAsync(selection);
+        return await new RollbackPlanner(link) { KeepsLeased = _keepLeased.Value, ChangesLocks = _locks.Value, RestoresExpired = _restoreExpired.Value }.PlanAsync(selection);
     }
 
     /// <summary>A prefix or <c>--all</c> with a revision or a time in <c>--to</c> was released before <c>--controllers-stopped</c>, so scripts use it without.</summary>

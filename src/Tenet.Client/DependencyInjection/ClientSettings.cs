@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Tenet.Client.Connections;
 using Tenet.Foundation.Text;
 
@@ -32,6 +33,7 @@ internal static class ClientSettings
         [nameof(TenetClientOptions.DiscoverySrvName)] = static (options, value) => options.DiscoverySrvName = value,
         [nameof(TenetClientOptions.AutoSyncInterval)] = static (options, value) => options.AutoSyncInterval = Time(value),
         [nameof(TenetClientOptions.Prefix)] = static (options, value) => options.Prefix = value,
+        [nameof(TenetClientOptions.HealthFailureStatus)] = static (options, value) => options.HealthFailureStatus = Status(value),
     };
 
     /// <summary>Reads the connection string of this name, and then the section <c>Tenet:Client:NAME</c>, which takes precedence.</summary>
@@ -114,6 +116,10 @@ internal static class ClientSettings
 
     /// <summary>Splits a comma-separated value into a list that the program can modify.</summary>
     private static List<string> Listed(string value) => [.. value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
+
+    private static HealthStatus Status(string value) => Enum.TryParse(value, ignoreCase: true, out HealthStatus status) && Enum.IsDefined(status)
+        ? status
+        : throw new FormatException($"'{value}' is not Unhealthy, Degraded or Healthy");
 
     private static TimeSpan Time(string value)
     {

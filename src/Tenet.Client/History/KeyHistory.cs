@@ -75,7 +75,7 @@ public sealed class KeyHistory
 
     private async Task<RollbackPlan> PlanAsync(ClusterLink link, Selection selection, KeyRange keys, RollbackOptions options)
     {
-        RollbackPlanner planner = new(link) { KeepsLeased = options.KeepLeased, RestoresExpired = options.RestoreExpired, KeepsLiveValues = true };
+        RollbackPlanner planner = new(link) { KeepsLeased = options.KeepLeased, ChangesLocks = options.IncludeLocks, RestoresExpired = options.RestoreExpired, KeepsLiveValues = true };
         Rollback rollback = await planner.PlanAsync(selection).ConfigureAwait(false);
         if (rollback.Omissions.UnknownAuthors is not { } lack)
             return new RollbackPlan(rollback, link, Prefix, keys, options);

@@ -102,8 +102,12 @@ public sealed class Kv
 
     internal async Task<PutResult> PutAsync(ByteString key, ByteString value, PutOptions? options, CancellationToken cancellation)
     {
+        if (options?.Problem is { } problem)
+            throw new ArgumentException(problem, nameof(options));
         PutRequest request = Operation.PutRequest(key, value, options ?? PutOptions.Default);
-        PutResponse response = await _invoker.UnaryAsync(KvMethods.Put, request, _options, cancellation).ConfigureAwait(false);
+        PutResponse response = options?.TimeToLive is { } timeToLive
+            ? await ExpiringPut.SendAsync(_invoker, request, timeToLive, _options, cancellation).ConfigureAwait(false)
+            : await _invoker.UnaryAsync(KvMethods.Put, request, _options, cancellation).ConfigureAwait(false);
         return new PutResult(response.Header.Revision, KeyValue.From(response.PrevKv));
     }
 

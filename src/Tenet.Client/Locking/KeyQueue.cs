@@ -111,7 +111,7 @@ internal sealed class KeyQueue(TenetClient client, TimeSpan callTimeout, ILogger
 
         // Acquiring again would not help.
         if (lease is { Epoch.End: null, Denial: { } denial })
-            return new AccessDeniedException(denial.Code, denial.Message, cause);
+            return new AccessDeniedException(denial.Code, denial.Message, cause).Explained(client.Invoker.Caller, request: null);
         string reason = lease.Epoch.End?.ToString() ?? lease.LossReason ?? "it has expired";
         return new OwnershipLostException($"the lease was lost while waiting for {rule.Name}: {reason}", cause);
     }

@@ -17,4 +17,10 @@ public sealed record LockOptions
     /// shorter, they throw <see cref="UnavailableException"/>. A waiter that loses its place, in an outage or a restore, queues again.
     /// </summary>
     public TimeSpan TryTimeout { get; init; }
+
+    /// <summary>
+    /// What the console and <c>tenetctl lock --who</c> show as the holder of a lock. It is the value of the lock's key. Null stands for the machine,
+    /// the process ID and the program. An election shows its own value instead.
+    /// </summary>
+    public string? Holder { get; init; }
 }

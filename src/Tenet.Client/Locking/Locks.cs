@@ -65,9 +65,11 @@ public sealed class Locks
         return QueueRule.Semaphore(name, maxCount);
     }
 
+    private static ByteString HolderOf(LockOptions? options) => Bytes.Of(options?.Holder ?? LockHolder.ThisProcess);
+
     private async Task<HeldLock> EnterAsync(QueueRule rule, LockOptions? options, CancellationToken cancellation) =>
-        new(await _queue.EnterAsync(rule, ByteString.Empty, options ?? LockOptions.Default, cancellation).ConfigureAwait(false));
+        new(await _queue.EnterAsync(rule, HolderOf(options), options ?? LockOptions.Default, cancellation).ConfigureAwait(false));
 
     private async Task<HeldLock?> TryEnterAsync(QueueRule rule, LockOptions? options, CancellationToken cancellation) =>
-        await _queue.TryEnterAsync(rule, ByteString.Empty, options ?? LockOptions.Default, cancellation).ConfigureAwait(false) is { } held ? new HeldLock(held) : null;
+        await _queue.TryEnterAsync(rule, HolderOf(options), options ?? LockOptions.Default, cancellation).ConfigureAwait(false) is { } held ? new HeldLock(held) : null;
 }

@@ -9,9 +9,6 @@ namespace Tenet.Client;
 /// </summary>
 internal sealed class QueueRule
 {
-    /// <summary>A lease has at most 16 hexadecimal digits, so keys with more digits cannot be those of a lock.</summary>
-    private const int LeaseDigitsMax = 16;
-
     private readonly ByteString _own;
     private readonly ByteString[] _ahead;
     private readonly bool _isNumbered;
@@ -60,7 +57,7 @@ internal sealed class QueueRule
     {
         ReadOnlySpan<byte> key = item.Key.Span;
         int end = key.LastIndexOf((byte)'/') + 1;
-        if (item.LeaseId == 0 || IsNumber(key[end..]) != _isNumbered)
+        if (item.LeaseId == 0 || LockKey.IsNumber(key[end..]) != _isNumbered)
             return false;
         foreach (ByteString folder in _ahead)
         {
@@ -70,6 +67,4 @@ internal sealed class QueueRule
 
         return false;
     }
-
-    private static bool IsNumber(ReadOnlySpan<byte> rest) => rest.Length > LeaseDigitsMax && !rest.ContainsAnyExceptInRange((byte)'0', (byte)'9');
 }

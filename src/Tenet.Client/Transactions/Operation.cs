@@ -46,6 +46,7 @@ public sealed class Operation
         IgnoreLease = options.KeepLease,
     };
 
-    private static Operation Put(ByteString key, ByteString value, PutOptions? options) =>
-        new(new RequestOp { RequestPut = PutRequest(key, value, options ?? PutOptions.Default) });
+    private static Operation Put(ByteString key, ByteString value, PutOptions? options) => options?.TimeToLive is null
+        ? new(new RequestOp { RequestPut = PutRequest(key, value, options ?? PutOptions.Default) })
+        : throw new ArgumentException("a transaction cannot grant a lease. Get one from Leases.GrantAsync, and set LeaseId instead of TimeToLive", nameof(options));
 }

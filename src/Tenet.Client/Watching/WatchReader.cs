@@ -133,7 +133,8 @@ internal sealed class WatchReader : IAsyncDisposable
         CallException reason = CancelReason.Parse(response.CancelReason);
         // Handled like the end of a stream: a refused token is replaced.
         _call!.RecordEnd(reason);
-        return FailureKinds.Typed(reason);
+        WatchRequest asked = _invoker.Keys.Add(new WatchRequest { CreateRequest = new() { Key = _range.Key, RangeEnd = _range.End } });
+        return FailureKinds.Typed(reason).Explained(_invoker.Caller, asked.CreateRequest);
     }
 
     private async Task CheckStreamAsync(ResponseHeader created)

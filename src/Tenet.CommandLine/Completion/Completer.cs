@@ -10,27 +10,28 @@ internal static class Completer
     private const int OfferFiles = 0;
     private const int OfferNothing = 4;
 
-    public static int Write(Command root, IReadOnlyList<string> words, OutputWriter output)
+    public static async Task<int> WriteAsync(Command root, IReadOnlyList<string> words, OutputWriter output, CancellationToken cancellation)
     {
         bool described = words[0] == CommandName;
         string[] before = [.. words.Skip(1).SkipLast(1)];
         string last = words.Count > 1 ? words[^1] : "";
-        int directive = OfferNothing;
-        foreach ((string word, string summary) in Candidates(root, before, last, ref directive))
+        (List<(string Word, string Summary)> candidates, int directive) = await CandidatesAsync(CommandSearch.Find(root, before), before, last, cancellation);
+        foreach ((string word, string summary) in candidates)
             output.Line(described && summary.Length > 0 ? $"{word}\t{summary}" : word);
         output.Line($":{directive}");
         return ExitCode.Success;
     }
 
-    private static List<(string Word, string Summary)> Candidates(Command root, string[] before, string last, ref int directive)
+    private static async Task<(List<(string Word, string Summary)>, int Directive)> CandidatesAsync(CommandSearch found, string[] before, string last, CancellationToken cancellation)
     {
-        Command command = CommandSearch.Find(root, before).Command;
+        Command command = found.Command;
+        int directive = OfferNothing;
         List<(string Word, string Summary)> all = [];
         int equals = last.IndexOf('=', StringComparison.Ordinal);
         if (last is ['-', '-', ..] && equals > 0)
         {
             if (command.FindFlag(last[2..equals]) is { } named)
-                all.AddRange(named.Words.Select(word => (last[..(equals + 1)] + word, "")));
+                all.AddRange(named.Words.Concat(named.MoreWords()).Select(word => (last[..(equals + 1)] + word, "")));
             directive = OfferFiles;
         }
         else if (last is ['-', ..])
@@ -44,8 +45,14 @@ internal static class Completer
         }
         else if (before.Length > 0 && FlagThatWaits(command, before[^1]) is { } waiting)
         {
-            all.AddRange(waiting.Words.Select(static word => (word, "")));
+            all.AddRange(waiting.Words.Concat(waiting.MoreWords()).Select(static word => (word, "")));
             directive = OfferFiles;
+        }
+        else if (command.CompleteArgument is { } complete)
+        {
+            // It prints nothing and reads nothing, so a question for a password cannot block the shell.
+            Invocation silent = new(command, new(Stream.Null, Stream.Null, Stream.Null), cancellation);
+            all.AddRange((HasNoArgument(found) ? await complete(silent) : []).Select(static word => (word, "")));
         }
         else
         {
@@ -55,7 +62,20 @@ internal static class Completer
         }
 
         all.RemoveAll(candidate => !candidate.Word.StartsWith(last, StringComparison.Ordinal));
-        return all;
+        return (all, directive);
+    }
+
+    /// <summary>Also sets the flags.</summary>
+    private static bool HasNoArgument(CommandSearch found)
+    {
+        try
+        {
+            return found.Command.Parse(found.Rest).Arguments.Count == 0;
+        }
+        catch (UsageException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Gets the flag before the word if the word is its value.</summary>

@@ -29,6 +29,9 @@ public abstract class Flag
     /// <summary>Values that shell completion offers.</summary>
     public IReadOnlyList<string> Words { get; set; } = [];
 
+    /// <summary>Finds further values when shell completion asks.</summary>
+    internal Func<IEnumerable<string>> MoreWords { get; set; } = static () => [];
+
     /// <summary>True if the flag was set on the command line or by a variable.</summary>
     public bool IsGiven { get; private protected set; }
 

@@ -10,6 +10,9 @@ internal sealed class FlagParser(Func<string, Flag?> byName, Func<char, Flag?> b
     private IReadOnlyList<string> _words = [];
     private int _next;
 
+    /// <inheritdoc cref="Command.CheckFlag"/>
+    public Func<Flag, int, string?>? Check { get; init; }
+
     /// <exception cref="UsageException">A flag is unknown, or its value is missing or malformed.</exception>
     public ParsedArguments Parse(IReadOnlyList<string> words)
     {
@@ -54,7 +57,7 @@ internal sealed class FlagParser(Func<string, Flag?> byName, Func<char, Flag?> b
         string? value = equals < 0 ? null : name[(equals + 1)..];
         if (equals >= 0)
             name = name[..equals];
-        Flag flag = byName(name) ?? throw new UsageException($"unknown flag: --{name}");
+        Flag flag = Checked(byName(name) ?? throw new UsageException($"unknown flag: --{name}"));
         Set(flag, value ?? flag.Kind.Alone ?? NextWord() ?? throw new UsageException($"flag needs an argument: --{name}"));
     }
 
@@ -62,7 +65,7 @@ internal sealed class FlagParser(Func<string, Flag?> byName, Func<char, Flag?> b
     {
         for (int i = 0; i < letters.Length; i++)
         {
-            Flag flag = byShorthand(letters[i]) ?? throw new UsageException($"unknown shorthand flag: {GoQuote.Letter(letters[i])} in -{letters[i..]}");
+            Flag flag = Checked(byShorthand(letters[i]) ?? throw new UsageException($"unknown shorthand flag: {GoQuote.Letter(letters[i])} in -{letters[i..]}"));
             string rest = letters[(i + 1)..];
             if (rest is not ['=', _, ..] && flag.Kind.Alone is { } alone)
             {
@@ -79,6 +82,8 @@ internal sealed class FlagParser(Func<string, Flag?> byName, Func<char, Flag?> b
             return;
         }
     }
+
+    private Flag Checked(Flag flag) => Check?.Invoke(flag, _arguments.Count) is { } problem ? throw new UsageException(problem) : flag;
 
     private string? NextWord() => _next < _words.Count ? _words[_next++] : null;
 

@@ -5,10 +5,16 @@ internal static class NearestWord
 {
     private const int ChangesMax = 2;
 
+    /// <summary>What other tools call the same thing.</summary>
+    private static readonly string[][] s_synonyms = [["del", "delete", "remove", "rm", "rmdir"], ["ls", "list", "dir", "keys"], ["put", "set"], ["rollback", "undo", "revert"]];
+
+    public static bool IsSynonym(string word, string other) => Array.Exists(s_synonyms, words => words.Contains(word, StringComparer.OrdinalIgnoreCase) && words.Contains(other));
+
     /// <summary>
-    /// True if at most two letters are inserted, removed or replaced (ignoring case), or if the word is the start of the other one.
+    /// True if the word is the start of the other one, or if at most two letters are inserted, removed or replaced (ignoring case), and not all of them.
     /// </summary>
-    public static bool IsNear(string word, string other) => other.StartsWith(word, StringComparison.OrdinalIgnoreCase) || Changes(word, other) <= ChangesMax;
+    public static bool IsNear(string word, string other) =>
+        other.StartsWith(word, StringComparison.OrdinalIgnoreCase) || Changes(word, other) <= Math.Min(ChangesMax, Math.Max(word.Length, other.Length) - 1);
 
     private static int Changes(string from, string to)
     {

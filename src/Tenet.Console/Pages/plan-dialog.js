@@ -9,7 +9,7 @@ import { showAccount, showPlan } from './plan-preview.js';
 import { SentPlan } from './plan-sending.js';
 
 /** @typedef {import('./plan.js').Plan} Plan */
-/** @typedef {{ restoresExpired: boolean, keepsLeased: boolean }} LeaseChoices */
+/** @typedef {{ restoresExpired: boolean, keepsLeased: boolean, changesLocks: boolean }} LeaseChoices */
 
 /**
  * @typedef {object} PlanOptions
@@ -61,6 +61,7 @@ class PlanDialog {
   #isWriting = false;
   #expired = checkbox('Also write keys whose lease has ended', false);
   #leased = checkbox('Keep keys that have a lease as they are', false);
+  #locks = checkbox('Also change locks and elections. A holder can lose its lock while it works', false);
   #stopped = checkbox('All controller managers and operators are stopped', false);
   #fields = h('fieldset', { input: () => this.#preview(300) });
   #shown = h('div', { class: 'plan-shown' });
@@ -82,9 +83,10 @@ class PlanDialog {
   open() {
     const { title, fields = [], yes = '' } = this.#options;
     this.#accept.textContent = yes;
-    this.#fields.append(...fields.filter(Boolean), this.#expired.element, this.#leased.element);
+    this.#fields.append(...fields.filter(Boolean), this.#expired.element, this.#leased.element, this.#locks.element);
     this.#expired.element.hidden = true;
     this.#leased.element.hidden = true;
+    this.#locks.element.hidden = true;
     const form = h('form', {}, h('h2', {}, title), clusterLine(), this.#fields, this.#shown, this.#progress, this.#problem, this.#question, this.#footer);
     form.addEventListener('submit', (/** @type {Event} */ event) => {
       event.preventDefault();
@@ -143,7 +145,7 @@ class PlanDialog {
     await new Promise(resolve => { setTimeout(resolve, delay); });
     try {
       work.signal.throwIfAborted();
-      const plan = await make(work, { restoresExpired: this.#expired.input.checked, keepsLeased: this.#leased.input.checked });
+      const plan = await make(work, { restoresExpired: this.#expired.input.checked, keepsLeased: this.#leased.input.checked, changesLocks: this.#locks.input.checked });
       work.signal.throwIfAborted();
       work.report(typeof plan === 'string' ? plan : '');
       if (typeof plan !== 'string') this.#offer(plan);
@@ -165,6 +167,7 @@ class PlanDialog {
     const changes = plan.steps.flat();
     this.#expired.element.hidden = !this.#expired.input.checked && !plan.leftOut.some(note => note.name === 'left_out_expired');
     this.#leased.element.hidden = !this.#leased.input.checked && !(this.#options.isRollback && changes.some(one => one.before?.lease));
+    this.#locks.element.hidden = !this.#locks.input.checked && !plan.leftOut.some(note => note.name === 'left_out_locks');
     requireRights(changes.map(one => one.key));
     if (changes.length === 0) this.#progress.textContent = 'There is nothing to write.';
     const lost = changes.filter(one => one.before).length;

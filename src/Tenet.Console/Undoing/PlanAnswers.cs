@@ -50,7 +50,7 @@ internal static class PlanAnswers
     }
 
     private static RollbackPlanner PlannerOf(PageRequest request, ClusterLink link) =>
-        new(link) { KeepsLeased = request.Is("keepsLeased"), RestoresExpired = request.Is("restoresExpired"), KeepsLiveValues = true };
+        new(link) { KeepsLeased = request.Is("keepsLeased"), ChangesLocks = request.Is("changesLocks"), RestoresExpired = request.Is("restoresExpired"), KeepsLiveValues = true };
 
     /// <summary>The changes go in the order of writing.</summary>
     private static async Task SendAsync(Rollback rollback, AnswerLines lines)
@@ -58,7 +58,7 @@ internal static class PlanAnswers
         ChangePlan plan = rollback.Plan;
         foreach (Change change in ChangePlan.Kinds.SelectMany(plan.Read))
             await lines.ItemAsync(json => json.WriteChange(change));
-        KeyNote[] leftOut = [rollback.WrittenSince, rollback.Expired, rollback.Leased];
+        KeyNote[] leftOut = [rollback.WrittenSince, rollback.Expired, rollback.Leased, rollback.Locks];
         await lines.EndAsync(plan.ClusterId, json =>
         {
             json.WriteState("from", rollback.From);

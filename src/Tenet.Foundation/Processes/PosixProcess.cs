@@ -12,6 +12,7 @@ public static partial class PosixProcess
     private const int GetDescriptorFlags = 1;
     private const int CloseOnExecution = 1;
     private const int InterruptedError = 4;
+    private const int Terminate = 15;
     private const short PollWritable = 4;
     private const short PollError = 8;
     private const short PollHangUp = 16;
@@ -62,6 +63,13 @@ public static partial class PosixProcess
         _ = Signal(signal, DefaultAction);
         if (kill(Environment.ProcessId, signal) == 0)
             Thread.Sleep(Timeout.Infinite);
+    }
+
+    /// <summary>Sends SIGTERM to another process, if that is allowed.</summary>
+    internal static void AskToEnd(int process)
+    {
+        if (!OperatingSystem.IsWindows())
+            _ = kill(process, Terminate);
     }
 
     /// <summary>Gives a signal a native handler, unless the runtime or a profiler handles it.</summary>

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Tenet.Undo.KeyFiles;
+using Tenet.KeyFiles;
 
 namespace Tenet.WebConsole.Tests.KeyFiles;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Tenet.Undo.KeyFiles;
+using Tenet.KeyFiles;
 
 namespace Tenet.WebConsole.Tests.KeyFiles;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Tenet.Undo.KeyFiles;
+using Tenet.KeyFiles;
 
 namespace Tenet.WebConsole.Tests.KeyFiles;
 
@@ -46,7 +46,9 @@ public sealed class NestedYamlTests
         Assert.Equal(Expected, Shown(Read(Settings, name)));
         Assert.Equal(Expected, Shown(Read(fromWindows, name)));
         Assert.Equal(Expected, Shown(KeyFileReader.Read(Encoding.Unicode.GetBytes(fromWindows), name, KeyFileFormatTests.Limits)));
-        Assert.Matches("nested YAML.*Arrays.*True.*Nulls.*1, the first in line 10", string.Join(' ', Read(fromWindows, name).Notes));
+        Assert.Matches("nested YAML.*True.*Nulls.*1, the first in line 10", string.Join(' ', Read(fromWindows, name).Notes));
+        Assert.Equal(Read(AsJson, name).Arrays, Read(Settings, name).Arrays);
+        Assert.NotEmpty(Read(Settings, name).Arrays);
     }
 
     [Theory]

@@ -9,6 +9,7 @@ namespace Tenet.Ctl.Tests.Connecting;
 public sealed class ContextTests : IDisposable
 {
     private readonly TemporaryDirectory _home = new();
+    private readonly Dictionary<string, string> _variables = [];
 
     public void Dispose() => _home.Dispose();
 
@@ -45,7 +46,7 @@ public sealed class ContextTests : IDisposable
 
         // Without a scheme, the context's CA would turn TLS on.
         Assert.Equal(new ToolRun(0, "OK\n", ""), await RunAsync($"--endpoints={plain.Endpoint["http://".Length..]} put a b"));
-        (await RunAsync($"--context=prod --endpoints={plain.Endpoint} put a b")).Says(0, $"warning: the context prod is not used, because {plain.Endpoint} is not one of its endpoints");
+        (await RunAsync($"--context=prod --endpoints={plain.Endpoint} put a b")).Says(128, $"{plain.Endpoint} (--endpoints) is not one of the endpoints of the context prod");
         (await RunAsync($"--cert={prod.Client.CertFile} get a")).Says(128, "KeyFile and CertFile must both be present");
 
         // The context now has another endpoint, and the member would still accept its certificate.
@@ -54,6 +55,93 @@ public sealed class ContextTests : IDisposable
         foreach (string endpoints in (string[])[prod.Url, $"{other},{prod.Url}"])
             (await RunAsync($"--endpoints={endpoints} --cacert={prod.Authority.File} status")).Says(2, "it wants a client certificate");
         (await RunAsync("status")).Says(2, $"cannot connect to {other} (context prod): connection refused");
+    }
+
+    [Fact]
+    public async Task A_typed_context_wins_over_variables_which_win_over_a_stored_one_and_either_is_said_first()
+    {
+        await using TlsMember prod = await TlsMember.StartAsync();
+        await using Stage staging = await Stage.StartAsync();
+        (await RunAsync($"context add staging --endpoints={staging.Endpoint}")).Says(0);
+        (await RunAsync("context use staging")).Says(0);
+        (_variables["ETCDCTL_ENDPOINTS"], _variables["ETCDCTL_CACERT"]) = (prod.Url, prod.Authority.File);
+        (_variables["ETCDCTL_CERT"], _variables["ETCDCTL_KEY"]) = (prod.Client.CertFile, prod.Client.KeyFile);
+
+        (await RunAsync("put site prod")).Says(0, "the context staging is not used", "ETCDCTL_ENDPOINTS");
+        (await RunAsync($"--context staging --endpoints={staging.Endpoint} put site staging")).Says(0);
+        Assert.Equal("site\nprod\n", (await RunAsync("get site")).Out);
+        (await RunAsync("--context staging status")).Says(0, "Context       staging");
+
+        // The warning is on the terminal while the request is still on its way.
+        await staging.RelayAsync();
+        await File.WriteAllTextAsync(_home["relay.json"], $$"""{"version": 1, "endpoints": ["{{staging.Endpoint}}"]}""");
+        using MemoryStream error = new();
+        string seen = "";
+        staging.BeforeRange = _ => Task.FromResult(seen = Encoding.UTF8.GetString(error.ToArray()));
+        await CommandTree.Create(variables: _variables).RunAsync(["--context", _home["relay.json"], "get", "site"], new CommandConsole(Stream.Null, Stream.Null, error));
+        Assert.Equal($"warning: --context {_home["relay.json"]} is used, and not ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY\n", seen);
+        Assert.Equal(["site=staging"], await staging.KeysAsync());
+    }
+
+    [Theory]
+    [InlineData("", "CERT=/me.crt KEY=/me.key", null)]
+    [InlineData("", "ENDPOINTS=https://b.test:1", null)]
+    [InlineData("", "ENDPOINTS=https://other.test:1 CACERT=/other.crt", null)]
+    [InlineData("", "ENDPOINTS=https://a.test:1", "https://b.test:1")]
+    [InlineData("", "ENDPOINTS=https://a.test:1", "https://new.test:1")]
+    [InlineData("", "CONTEXT=local CACERT=/other.crt", null)]
+    [InlineData("--context=prod", "ENDPOINTS=https://other.test:1 CACERT=/other.crt", null)]
+    [InlineData("--context=prod", "ENDPOINTS=https://other.test:1 CACERT=/other.crt", "https://b.test:1")]
+    [InlineData("--context=prod", "ENDPOINTS=https://other.test:1 CERT=/other.crt", "https://new.test:1")]
+    [InlineData("--context=local --endpoints=c.test:1", "ENDPOINTS=https://other.test:1", null)]
+    public void A_printed_command_reaches_the_same_place_with_the_same_files_in_the_same_shell(string typed, string variables, string? member)
+    {
+        ContextStore store = new(_home.Path);
+        File.WriteAllText(store.PathOf("prod"), """{"version": 1, "endpoints": ["https://a.test:1", "https://b.test:1"], "cacert": "/ca.crt"}""");
+        store.Use("prod");
+        foreach (string[] pair in variables.Split(' ').Select(static one => one.Split('=')))
+            _variables[$"ETCDCTL_{pair[0]}"] = pair[1];
+        GlobalFlags first = Read(typed);
+
+        string[] printed = new AdvisedCommands(first, member).Of("").Split("tenetctl ");
+        if (printed[0].Trim().Split('=') is [var name, var value])
+            _variables[name] = value;
+        GlobalFlags second = Read(printed[1]);
+
+        Assert.Equal(member is null ? first.NamedEndpoints : [member], second.NamedEndpoints);
+        Assert.Equal((first.CaCert.Value, first.Cert.Value, first.Key.Value), (second.CaCert.Value, second.Cert.Value, second.Key.Value));
+
+        GlobalFlags Read(string line)
+        {
+            GlobalFlags flags = new(new FlagSet(), static () => throw new InvalidOperationException(), store) { Variables = _variables };
+            flags.All.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+            flags.ReadVariables(new WarningLog(new OutputWriter(Stream.Null)), []);
+            ContextChoice.Complete(flags, new OutputWriter(Stream.Null));
+            return flags;
+        }
+    }
+
+    [Theory]
+    [InlineData("get --context ", "staging\nlocal\n:0\n")]
+    [InlineData("--context=s", "--context=staging\n:0\n")]
+    [InlineData("context use ", "staging\nlocal\n:4\n")]
+    [InlineData("context remove ", "staging\n:4\n")]
+    [InlineData("--context staging member remove ", "first\n:4\n")]
+    [InlineData("move-leader --context staging f", "first\n:4\n")]
+    [InlineData("--context staging member remove first ", ":4\n")]
+    [InlineData("--context none member promote ", ":4\n")]
+    public async Task Completion_offers_contexts_and_the_members_of_the_typed_one(string line, string offers)
+    {
+        await using Stage staging = await Stage.StartAsync(static member => member with { Name = "first" });
+        (await RunAsync($"context add staging --endpoints={staging.Endpoint}")).Says(0);
+
+        // A completion gives up after two seconds, which a busy machine may need.
+        await Eventually.TrueAsync($"it offers {offers}", async complaint =>
+        {
+            using MemoryStream output = new();
+            await CommandTree.Create(contexts: new(_home["contexts"])).RunAsync(["__completeNoDesc", .. line.Split(' ')], new CommandConsole(Stream.Null, output, output));
+            return Encoding.UTF8.GetString(output.ToArray()) is var text && (text == offers || complaint.Note(text));
+        });
     }
 
     [Fact]
@@ -164,7 +252,7 @@ public sealed class ContextTests : IDisposable
         using MemoryStream output = new();
         using MemoryStream error = new();
         string[] words = ["--command-timeout=30s", "--dial-timeout=30s", .. line.Split(' ')];
-        int code = await CommandTree.Create(contexts: new(_home["contexts"])).RunAsync(words, new CommandConsole(input, output, error) { InputIsTerminal = answer is not null });
+        int code = await CommandTree.Create(contexts: new(_home["contexts"]), variables: _variables).RunAsync(words, new CommandConsole(input, output, error) { InputIsTerminal = answer is not null });
         return new(code, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));
     }
 }

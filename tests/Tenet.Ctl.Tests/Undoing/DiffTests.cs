@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Tenet.Client;
-using Tenet.Ctl.Undoing;
+using Tenet.Ctl.Changes;
 
 namespace Tenet.Ctl.Tests.Undoing;
 

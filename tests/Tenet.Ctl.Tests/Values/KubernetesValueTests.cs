@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Tenet.Ctl.Undoing;
+using Tenet.Ctl.Changes;
 using Tenet.Protocol.Values;
 using Tenet.Undo.Kubernetes;
 

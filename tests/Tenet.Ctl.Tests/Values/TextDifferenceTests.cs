@@ -1,6 +1,6 @@
 using System.Text;
 using Google.Protobuf;
-using Tenet.Ctl.Undoing;
+using Tenet.Ctl.Changes;
 using Tenet.Undo.Values;
 
 namespace Tenet.Ctl.Tests.Values;

@@ -2,10 +2,10 @@ using System.Text;
 using Google.Protobuf;
 using Tenet.Extensions.Configuration;
 using Tenet.Foundation.Randomness;
+using Tenet.KeyFiles;
 using Tenet.Protocol.Values;
 using Tenet.Proxy.Members;
 using Tenet.TestSupport.Mutation;
-using Tenet.Undo.KeyFiles;
 using Tenet.Undo.Kubernetes;
 using Tenet.WebConsole;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Tenet.Foundation.Randomness;
+using Tenet.KeyFiles;
 using Tenet.TestSupport.Mutation;
-using Tenet.Undo.KeyFiles;
 
 namespace Tenet.Fuzz.Targets;
 

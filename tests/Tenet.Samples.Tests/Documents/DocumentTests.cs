@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Tenet.Samples.Tests.Packages;
 
@@ -9,7 +10,7 @@ public sealed partial class DocumentTests
 {
     /// <summary>All pages with C#, but for those with whole programs: see <see cref="RecipeTests"/>, <see cref="ServiceSampleTests"/> and <see cref="PackageTests"/>.</summary>
     public static TheoryData<string> Pages =>
-        [.. Document.All.Except(["docs/recipes.md", ServiceSampleTests.Page, "src/Tenet.Aspire.Hosting/README.md"]).Where(static page => Document.Blocks(page, "csharp").Length > 0)];
+        [.. Document.All.Except(["docs/recipes.md", ServiceSampleTests.Page, ServicePage.Path, "src/Tenet.Aspire.Hosting/README.md"]).Where(static page => Document.Blocks(page, "csharp").Length > 0)];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -18,6 +19,9 @@ public sealed partial class DocumentTests
         string[] errors = Example.Errors(Snippets.Source(Document.Blocks(document, "csharp")));
         Assert.True(errors.Length == 0, string.Join('\n', errors));
     }
+
+    [Fact]
+    public void The_service_with_settings_locks_and_a_job_compiles() => Assert.NotEmpty(Example.Emit(Document.Blocks(ServicePage.Path, "csharp").Single(), OutputKind.ConsoleApplication));
 
     [Theory]
     [InlineData("docs/client-guide.md")]

@@ -43,7 +43,7 @@ public sealed partial class ServiceSampleTests : IDisposable
         await _running[leader - 1].WaitForExitAsync().WaitAsync(Eventually.Limit);
         Assert.Equal(0, _running[leader - 1].ExitCode);
         await using (TenetClient client = new(Local($"127.0.0.1:{survivor}2379")))
-            Assert.Equal(2, (await client.Kv.RangeAsync(KeyRange.Prefix("billing/reminders/"))).Count);
+            Assert.Equal(2, (await client.Kv.RangeAsync(KeyRange.Prefix("billing/locks/reminders/"))).Count);
         await JobAsync(survivor, other: leader);
 
         // The first instance is alone for longer than one load may take.

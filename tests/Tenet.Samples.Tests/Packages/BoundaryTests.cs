@@ -23,6 +23,7 @@ public sealed class BoundaryTests
         { "Tenet.Console", "5a1a159b44f1" },
         { "Tenet.Foundation", "df7bd1e16412" },
         { "Tenet.Json", "3c3b422dddb1" },
+        { "Tenet.KeyFiles", "3c3b422dddb1" },
         { "Tenet.Offline", "3c3b422dddb1" },
         { "Tenet.Peer", "97bc01016aed" },
         { "Tenet.Proxy", "f469bc359201" },

@@ -14,6 +14,7 @@ public sealed class PackageFeed : IAsyncLifetime
 {
     private readonly TemporaryDirectory _directory = new();
     private readonly List<Process> _members = [];
+    private Task<string[]>? _machine;
 
     public static string FirstVersion { get; } = XDocument.Load(Path.Combine(SourceTree.Root, "Directory.Build.props")).Descendants("VersionPrefix").Single().Value;
 
@@ -121,8 +122,13 @@ public sealed class PackageFeed : IAsyncLifetime
         return _directory[$"{folder}/{tool}"];
     }
 
-    /// <summary>Starts a cluster of <c>tenet init</c>, and runs commands with <c>tenetctl</c> on its machine.</summary>
-    public async Task RunOnNewMachineAsync(string script)
+    /// <summary>Runs commands with <c>tenetctl</c> on the machine of a cluster of <c>tenet init</c>, which the first call starts.</summary>
+    public async Task<string> RunOnMachineAsync(string script) => await RunAsync("env", [.. await (_machine ??= StartMachineAsync()), script]);
+
+    public string PathOf(string file) => _directory[file];
+
+    /// <returns>The arguments of <c>env</c> for a shell there.</returns>
+    private async Task<string[]> StartMachineAsync()
     {
         string place = $"TENET_DIR={_directory["machine"]}";
         string[] init = ["init", "--name", "machine", "--host", "127.0.0.1", "--port", $"{Ports.NextThree()}", "--log-outputs", "machine.log"];
@@ -133,7 +139,7 @@ public sealed class PackageFeed : IAsyncLifetime
             "the cluster has its users",
             async _ => (await RunAsync("env", [.. shell, "tenetctl auth status || true"])).Contains("Authentication Status: true", StringComparison.Ordinal),
             TimeSpan.FromMinutes(1));
-        await RunAsync("env", [.. shell, script]);
+        return shell;
     }
 
     private async Task PackAsync()

@@ -86,8 +86,15 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
     public async Task A_service_connects_with_its_issued_file_and_undoes_a_change()
     {
         (string Language, string Text)[] blocks = [.. Document.Below("docs/recipes.md", "Who changed a setting, and how to undo it")];
-        await feed.RunOnNewMachineAsync(blocks[0].Text);
+        await feed.RunOnMachineAsync(blocks[0].Text);
         Assert.Equal(blocks[2].Text.Trim(), await feed.RunProgramAsync("undo", blocks[1].Text));
+    }
+
+    [Fact]
+    public async Task Three_instances_keep_their_settings_locks_and_job_through_imports_and_a_rollback()
+    {
+        using ServicePage page = new(feed);
+        await page.RunAsync();
     }
 
     [Fact]

@@ -16,6 +16,9 @@ internal sealed class RollbackPlanner(ClusterLink link)
     /// <summary>True to leave live keys that have a lease as they are.</summary>
     public bool KeepsLeased { get; init; }
 
+    /// <summary>True to treat the keys of locks and elections like other keys with a lease.</summary>
+    public bool ChangesLocks { get; init; }
+
     /// <summary>True to bring back keys whose lease has ended.</summary>
     public bool RestoresExpired { get; init; }
 
@@ -100,6 +103,8 @@ internal sealed class RollbackPlanner(ClusterLink link)
     {
         if (Change.AreEqual(past, live))
             rollback.Add(new(live, past));
+        else if (!ChangesLocks && (LockKey.Is(live) || LockKey.Is(past)))
+            rollback.Locks.Add((live ?? past)!.Key);
         else if (KeepsLeased && live is { Lease: not 0 })
             rollback.Leased.Add(live.Key);
         else if (past is not { Lease: not 0 })

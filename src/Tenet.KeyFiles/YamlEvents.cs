@@ -3,7 +3,7 @@ using System.Text;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>The events of the nodes in a YAML text, without those of streams and documents. Every failure of the parser becomes a refusal.</summary>
 internal sealed class YamlEvents : IParser

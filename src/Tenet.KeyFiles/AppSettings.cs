@@ -3,7 +3,7 @@ using System.Text;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Reads nested JSON or YAML as keys from which Tenet.Extensions.Configuration gives the values that .NET gives for that JSON.</summary>
 /// <param name="events">JSON or a <see cref="YamlTree"/>, which both limit the depth.</param>
@@ -14,12 +14,19 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
     private const string HowRead = "The file is read as .NET reads appsettings.json. Nested names are joined with /, as in Logging/LogLevel/Default.";
     private const string HowYamlIsRead = "The file is read as nested YAML. Names are joined with /, as in server/port. Values such as no, 010 and 1e3 stay as written.";
 
-    private readonly EntryList _entries = new(limits);
+    private readonly List<Setting> _settings = [];
+    private readonly List<string> _arrays = [];
     private readonly Dictionary<string, long> _lines = new(StringComparer.OrdinalIgnoreCase);
     private readonly CountedNote _nulls = new("Nulls and empty sections get no key, so they hide no value that is set elsewhere");
-    private readonly CountedNote _arrays = new("Arrays get a key for each item, from 0 on. Further items that the cluster has already are not deleted");
+    private readonly CountedNote _colons = new("A colon in a name begins a section, as in .NET, so the name a:b becomes the key a/b");
     private readonly CountedNote _truths = new("true and false become True and False, as in .NET");
     private long _pathCharacters;
+    private int _openArrays;
+
+    /// <summary>True if the settings go to .NET directly. They need not fit into keys then, so names and values stay as written.</summary>
+    private bool _isValue;
+
+    private char Separator => _isValue ? ':' : '/';
 
     public static bool IsName(string name) => Path.GetFileName(name).StartsWith("appsettings", StringComparison.OrdinalIgnoreCase);
 
@@ -57,7 +64,20 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
     {
         events.Consume<MappingStart>();
         ReadSection("");
-        return new KeyFile(_entries.All, [format == KeyFileFormat.Json ? HowRead : HowYamlIsRead, .. _arrays.IfAny, .. _truths.IfAny, .. _nulls.IfAny]);
+        EntryList entries = new(limits);
+        foreach (Setting setting in _settings)
+            entries.Add(Encoding.UTF8.GetBytes(setting.Name), Encoding.UTF8.GetBytes(setting.Value), setting.Line);
+        string[] notes = [format == KeyFileFormat.Json ? HowRead : HowYamlIsRead, .. _colons.IfAny, .. _truths.IfAny, .. _nulls.IfAny];
+        return new KeyFile(entries.All, notes) { Arrays = _arrays.ConvertAll(Encoding.UTF8.GetBytes) };
+    }
+
+    /// <summary>Reads a file that is the value of one key. It may also be a list or a scalar.</summary>
+    /// <exception cref="KeyFileException">.NET would refuse the file.</exception>
+    public IReadOnlyList<Setting> ReadAsValue()
+    {
+        _isValue = true;
+        ReadValue("", events.Current!.Start.Line);
+        return _settings;
     }
 
     /// <returns>True if the value has the form in which an export wraps bytes or text.</returns>
@@ -80,13 +100,19 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
 
     private string SegmentsOf(Scalar name)
     {
+        if (_isValue)
+            return name.Value;
         string advice = $"Rename it, or put the whole file into one key{(format == KeyFileFormat.Json ? " and read that with TenetValueFormat.Json" : "")}.";
         if (name.Value.Contains('/', StringComparison.Ordinal))
             throw new KeyFileException(name.Start.Line, $"The name {KeyFileException.Quote(name.Value)} has a /, which begins a section in a key. {advice}");
         if ($":{name.Value}:".Contains("::", StringComparison.Ordinal))
             throw new KeyFileException(name.Start.Line, $"The name {KeyFileException.Quote(name.Value)} is empty or has an empty part, which a key cannot express. {advice}");
+        if (name.Value.Contains(':', StringComparison.Ordinal))
+            _colons.Add(name.Start.Line);
         return name.Value.Replace(':', '/');
     }
+
+    private string Below(string path) => path.Length == 0 ? "" : path + Separator;
 
     private void ReadSection(string prefix)
     {
@@ -111,21 +137,25 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
         else if (events.TryConsume<MappingEnd>(out _))
             Add(path, null, line);
         else
-            ReadSection(path + "/");
+            ReadSection(Below(path));
     }
 
     private void ReadArray(string path, long line)
     {
-        _arrays.Add(line);
+        if (_openArrays++ == 0)
+            _arrays.Add(Below(path));
         // .NET binds an empty text to an empty array.
         if (events.Current is SequenceEnd)
             Add(path, "", line);
         for (int index = 0; !events.TryConsume<SequenceEnd>(out _); index++)
-            ReadValue(string.Create(CultureInfo.InvariantCulture, $"{path}/{index}"), events.Current!.Start.Line);
+            ReadValue(string.Create(CultureInfo.InvariantCulture, $"{Below(path)}{index}"), events.Current!.Start.Line);
+        _openArrays--;
     }
 
     private string? TextOf(Scalar scalar)
     {
+        if (_isValue)
+            return scalar.Value.Length > 0 && KeyFileReader.IsNull(scalar) ? null : scalar.Value;
         if (scalar is not { Style: ScalarStyle.Plain, Value: "true" or "false" })
             return KeyFileReader.IsNull(scalar) ? null : scalar.Value;
         _truths.Add(scalar.Start.Line);
@@ -141,6 +171,6 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
         if (value is null)
             _nulls.Add(line);
         else
-            _entries.Add(Encoding.UTF8.GetBytes(path), Encoding.UTF8.GetBytes(value), line);
+            _settings.Add(new(path, value, line));
     }
 }

@@ -1,4 +1,4 @@
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>One note for something that can occur in many lines of a file.</summary>
 /// <param name="text">A sentence without its full stop.</param>

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Gets the text of a file in any Unicode encoding. It never guesses a code page, and never replaces a character.</summary>
 internal static class FileText

@@ -1,4 +1,4 @@
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Collects the entries of a file, and refuses an empty key, a key twice, and more than the limits allow.</summary>
 internal sealed class EntryList(KeyFileLimits limits)

@@ -1,15 +1,21 @@
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>What a file of keys means (docs/operations/export.md).</summary>
 /// <param name="Entries">The keys in the order of the file. No key is empty, and none is there twice.</param>
 /// <param name="Notes">What a person should know before the keys are written.</param>
 internal sealed record KeyFile(IReadOnlyList<KeyFileEntry> Entries, IReadOnlyList<string> Notes)
 {
+    /// <summary>The outermost arrays of a nested file, each as the beginning of its items' keys.</summary>
+    public IReadOnlyList<byte[]> Arrays { get; init; } = [];
+
     public KeyFile WithNote(string note) => this with { Notes = [.. Notes, note] };
 }
 
 /// <summary>A key with its value, and the line of the file where it begins.</summary>
 internal readonly record struct KeyFileEntry(byte[] Key, byte[] Value, int Line);
+
+/// <summary>A value of a nested file, with the joined names of its sections.</summary>
+internal readonly record struct Setting(string Name, string Value, long Line);
 
 /// <summary>The formats in which keys are written.</summary>
 internal enum KeyFileFormat

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>
 /// Reads a <c>.env</c> file. The format has no standard, so this refuses what its common readers take differently (docs/operations/export.md). A message about

@@ -2,7 +2,7 @@ using System.Text;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Reads the output of <c>consul kv export</c>.</summary>
 internal sealed class ConsulExport(IParser events, KeyFileLimits limits)

@@ -3,7 +3,7 @@ using System.Text.Json;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Reads a file of keys, in any form that import takes (docs/operations/export.md). It gives all that the file means, or refuses it.</summary>
 internal sealed class KeyFileReader
@@ -134,10 +134,17 @@ internal sealed class KeyFileReader
         if (events.Current is null)
             throw KeyFileException.Empty();
         KeyFile read = readRoot(events);
+        RequireEnd(events, "import each from a file of its own");
+        return read;
+    }
+
+    /// <summary>Programs disagree on several documents: some merge them, and some choose one by a profile.</summary>
+    /// <exception cref="KeyFileException">Another document follows.</exception>
+    public static void RequireEnd(IParser events, string advice)
+    {
         SkipEmptyDocuments(events);
         if (events.Current is { } second)
-            throw new KeyFileException(second.Start.Line, "A second document begins here. Join the documents, or import each from a file of its own.");
-        return read;
+            throw new KeyFileException(second.Start.Line, $"A second document begins here. Join the documents, or {advice}.");
     }
 
     public static void SkipEmptyDocuments(IParser events)

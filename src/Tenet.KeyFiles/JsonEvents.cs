@@ -3,7 +3,7 @@ using System.Text.Json;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>
 /// Gives JSON as the events of a YAML document. YAML's own parser would refuse long names, and would take a <c>//</c> comment for a part of a value.

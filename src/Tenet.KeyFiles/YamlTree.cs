@@ -1,7 +1,7 @@
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>
 /// Gives one YAML document as the events that JSON with the same content has: aliases and merge keys are resolved, and no tags are left. A scalar keeps its text.
@@ -15,16 +15,20 @@ internal sealed class YamlTree : IParser
 
     private readonly IParser _source;
     private readonly KeyFileLimits _limits;
+    private readonly bool _keepsBase64;
     private readonly Dictionary<AnchorName, Node> _anchors = [];
     private readonly IEnumerator<ParsingEvent> _events;
     private long _values;
     private long _repeated;
 
     /// <summary>Consumes the document at which the source stands.</summary>
+    /// <param name="source">The events of the file.</param>
+    /// <param name="limits">How large it may be.</param>
+    /// <param name="keepsBase64">True to take <c>!!binary</c> as its base64 text, which .NET binds to an array of bytes.</param>
     /// <exception cref="KeyFileException">It is too large, or JSON cannot say the same.</exception>
-    public YamlTree(IParser source, KeyFileLimits limits)
+    public YamlTree(IParser source, KeyFileLimits limits, bool keepsBase64 = false)
     {
-        (_source, _limits) = (source, limits);
+        (_source, _limits, _keepsBase64) = (source, limits, keepsBase64);
         _events = EventsOf(ReadNode()).GetEnumerator();
         MoveNext();
     }
@@ -44,7 +48,7 @@ internal sealed class YamlTree : IParser
         _ => [node.Start],
     };
 
-    private static Scalar Untagged(Scalar scalar)
+    private Scalar Untagged(Scalar scalar)
     {
         bool isEmpty = scalar is { Style: ScalarStyle.Plain, Value: "" };
         // As in "password: &x7f" or "password: !".
@@ -55,7 +59,8 @@ internal sealed class YamlTree : IParser
             "" => scalar,
             "!" or YamlEvents.Tags + "str" => As(scalar.Value, ScalarStyle.DoubleQuoted),
             YamlEvents.Tags + "int" or YamlEvents.Tags + "float" or YamlEvents.Tags + "bool" or YamlEvents.Tags + "timestamp" => As(scalar.Value, ScalarStyle.Plain),
-            YamlEvents.Tags + "null" => As("", ScalarStyle.Plain),
+            YamlEvents.Tags + "null" => As("null", ScalarStyle.Plain),
+            YamlEvents.Tags + "binary" when _keepsBase64 => As(scalar.Value, ScalarStyle.DoubleQuoted),
             YamlEvents.Tags + "binary" => throw new KeyFileException(scalar.Start.Line, "A file with sections holds only text. For bytes, write each key in full, like /app/logo."),
             _ => throw YamlEvents.UnknownTag(scalar),
         };

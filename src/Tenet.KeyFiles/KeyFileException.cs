@@ -1,7 +1,7 @@
 using System.Text;
 using Tenet.Foundation.Text;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>A file is refused. The message may name a key, but never shows a value, which may be a secret.</summary>
 internal sealed class KeyFileException(string message) : Exception(message)

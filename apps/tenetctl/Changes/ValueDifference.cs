@@ -4,7 +4,7 @@ using Tenet.Undo.Kubernetes;
 using Tenet.Undo.Values;
 using Tenet.WebConsole;
 
-namespace Tenet.Ctl.Undoing;
+namespace Tenet.Ctl.Changes;
 
 /// <summary>Shows how two values differ. The lines are safe for a terminal, and they say so where a difference is cut.</summary>
 internal static class ValueDifference

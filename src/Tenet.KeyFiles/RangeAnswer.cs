@@ -2,7 +2,7 @@ using System.Text;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Reads the output of <c>get -w json</c>, or the same answer from the JSON gateway.</summary>
 internal sealed class RangeAnswer(IParser events, KeyFileLimits limits)

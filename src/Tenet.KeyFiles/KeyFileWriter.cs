@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Writes keys so that <see cref="KeyFileReader"/> gets the same bytes back without any option, and other tools read the same texts.</summary>
 /// <param name="stream">Gets the file. It stays open.</param>

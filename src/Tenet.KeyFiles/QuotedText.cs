@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Tenet.Undo.KeyFiles;
+namespace Tenet.KeyFiles;
 
 /// <summary>Text in double quotes, with only those escapes that JSON, YAML 1.1 and YAML 1.2 share.</summary>
 internal static class QuotedText

@@ -1,0 +1,129 @@
+using System.Text;
+using Microsoft.Extensions.Configuration;
+using Tenet.Client;
+using Tenet.Ctl.Tests.Undoing;
+using Tenet.Extensions.Configuration;
+
+namespace Tenet.Ctl.Tests.Files;
+
+/// <summary>Settings from a repository.</summary>
+public sealed class PruneTests : IAsyncLifetime
+{
+    private const string Before = "Discount: 5\nAdmins: [ann, bob, eve]\nHosts: [{Name: a, Port: 1}]\nOld: x\n";
+    private const string After = "Discount: 7\nAdmins: [ann, bob]\nHosts: [{Name: a}]\nNew: y\n";
+    private const string KeyId = "80732141-ec8f-4b80-af9c-c4d2d1ff8901";
+
+    private readonly TemporaryDirectory _directory = new();
+    private Stage _stage = null!;
+
+    public async Task InitializeAsync() => _stage = await Stage.StartAsync();
+
+    public async Task DisposeAsync()
+    {
+        await _stage.DisposeAsync();
+        _directory.Dispose();
+    }
+
+    [Fact]
+    public async Task The_prefix_becomes_the_file_in_one_revision_and_the_printed_undo_brings_all_back()
+    {
+        await ImportAsync(Before, "--prefix /app/ -y");
+        await _stage.PutAsync("/app0", "outside");
+        await _stage.PutAsync($"/app/protection/key-{KeyId}", $"<key id=\"{KeyId}\" version=\"1\" />");
+        await using HeldLock held = await _stage.Client.Locks.AcquireAsync("/app/locks/report");
+        string[] before = await _stage.KeysAsync();
+        (await ImportAsync(After, "--prefix /app/ --prune --check")).Says(7, "3 to delete");
+        Assert.Equal(before, await _stage.KeysAsync());
+
+        ToolRun run = (await ImportAsync(After, "--prefix /app/ --prune -y")).Says(0, "      - 5\n      + 7\n", "delete  /app/Admins/2\n", "Data Protection (2)");
+
+        Assert.Equal(["/app/Admins/2=eve", "/app/Discount=5", "/app/Hosts/0/Port=1", "/app/Old=x"], before.Except(await _stage.KeysAsync()));
+        Assert.Equal(["/app/Discount=7", "/app/New=y"], (await _stage.KeysAsync()).Except(before));
+        Assert.Contains($"{held.FencingRevision + 1}", run.Undo);
+        (await ImportAsync(After, "--prefix /app/ --prune --check")).Says(0, "Nothing to write");
+        (await Stage.RunAsync([.. run.Undo, "-y"])).Says(0);
+        Assert.Equal(before, await _stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task The_undo_reaches_deleted_keys_outside_the_folder_of_the_files_keys()
+    {
+        await _stage.PutAsync("/app/other", "kept");
+
+        ToolRun run = (await ImportAsync("Only:\n  One: 1\n", "--prefix /app/ --prune -y")).Says(0, "deleted 1");
+
+        (await Stage.RunAsync([.. run.Undo, "-y"])).Says(0);
+        Assert.Equal(["/app/other=kept"], await _stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task Without_the_flag_nothing_is_deleted_and_what_is_left_of_arrays_is_named()
+    {
+        Assert.DoesNotContain("rray", (await ImportAsync(Before, "--prefix /app/ -y")).Says(0).Error, StringComparison.Ordinal);
+
+        (await ImportAsync(After, "--prefix /app/ -y")).Says(0, "--prune deletes them (2):\n  /app/Admins/2\n  /app/Hosts/0/Port\n", "deleted 0");
+
+        (await ImportAsync(After, "--prefix /app/ --check")).Says(7, "/app/Admins/2");
+    }
+
+    [Theory]
+    [InlineData("--dry-run", false)]
+    [InlineData("--dry-run --values", true)]
+    [InlineData("--dry-run --prune --values=false", false)]
+    [InlineData("--dry-run --prune -w json", false)]
+    public async Task Values_are_shown_only_as_asked(string flags, bool isShown) =>
+        Assert.Equal(isShown, (await ImportAsync("Password: hidden\n", $"--prefix /app/ {flags}")).Says(0).Out.Contains("hidden", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("--prune", "--prune needs --prefix")]
+    [InlineData("--prune --prefix=", "--prune needs --prefix")]
+    [InlineData("--prune --prefix /app", "must end with a separator")]
+    [InlineData("--prune --prefix /app/ --only-new", "choose one")]
+    public async Task What_is_deleted_must_be_named(string flags, string refusal) => (await ImportAsync(After, $"{flags} -y")).Says(128, refusal);
+
+    [Theory]
+    [InlineData("utf-8", "# a comment\r\nA:\r\n  B: 1\r\nC: [x, {D: é}]\r\n")]
+    [InlineData("utf-16", "A:\n  B: 1\n")]
+    [InlineData("utf-32", "---\nA: &a {B: 1}\nC:\n  <<: *a\n  D: ~\n...\n---\n")]
+    [InlineData("utf-8", "A:\n  B: 1\n---\nC: 2\n")]
+    [InlineData("utf-8", "A:\n  B: 1\n  b: 2\n")]
+    [InlineData("utf-8", "A:\n  B: !vault secret\n")]
+    [InlineData("utf-8", "A:\n  B: {{ template }}\n")]
+    [InlineData("latin1", "A:\n  B: é\n")]
+    public async Task The_provider_and_an_import_read_a_yaml_file_alike_or_refuse_the_same_line(string name, string text)
+    {
+        Encoding encoding = Encoding.GetEncoding(name);
+        byte[] file = [.. encoding.GetPreamble(), .. encoding.GetBytes(text)];
+        await File.WriteAllBytesAsync(_directory["a.yaml"], file);
+        await _stage.Client.Kv.PutAsync("/whole/", file);
+
+        ToolRun import = await _stage.RunAsync($"import {_directory["a.yaml"]} --prefix /keys/ -y");
+
+        if (import.ExitCode == 0)
+        {
+            Assert.Contains("A:B=1", Settings("/keys/", TenetValueFormat.Text));
+            Assert.Equal(Settings("/keys/", TenetValueFormat.Text), Settings("/whole/", TenetValueFormat.Yaml));
+            return;
+        }
+
+        string cause = import.Error.Split("a.yaml: ")[1].Split(". ")[0];
+        Assert.StartsWith("line ", cause, StringComparison.Ordinal);
+        Assert.Contains(cause.Replace('/', ':'), Assert.Throws<FormatException>(() => Settings("/whole/", TenetValueFormat.Yaml)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_name_that_a_colon_splits_is_noted() => (await ImportAsync("Hosts:\n  10.0.0.1:8080: up\n", "--dry-run")).Says(0, "A colon in a name", "line 2");
+
+    private string[] Settings(string prefix, TenetValueFormat format)
+    {
+        IConfigurationRoot root = new ConfigurationBuilder().AddTenet(_stage.Client, prefix, options => options.Format = format).Build();
+        using IDisposable stop = (IDisposable)root;
+        return [.. root.AsEnumerable().Where(static one => one.Value is not null).Select(static one => $"{one.Key}={one.Value}").Order(StringComparer.Ordinal)];
+    }
+
+    private async Task<ToolRun> ImportAsync(string text, string flags)
+    {
+        await File.WriteAllTextAsync(_directory["a.yaml"], text);
+        return await _stage.RunAsync($"import {_directory["a.yaml"]} {flags}");
+    }
+}
