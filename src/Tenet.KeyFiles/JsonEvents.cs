@@ -11,7 +11,15 @@ namespace Tenet.KeyFiles;
 /// <param name="text">The result of <see cref="FileText.Of"/>.</param>
 internal sealed class JsonEvents(ReadOnlyMemory<byte> text) : IParser
 {
-    private static readonly JsonReaderOptions Options = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, AllowMultipleValues = true };
+    private static readonly JsonReaderOptions Options = new()
+    {
+        CommentHandling = JsonCommentHandling.Skip,
+        AllowTrailingCommas = true,
+#if NET9_0_OR_GREATER
+        // Only the configuration provider runs on .NET 8, and it reads no JSON here.
+        AllowMultipleValues = true,
+#endif
+    };
 
     private JsonReaderState _state = new(Options);
     private int _offset;
