@@ -67,6 +67,9 @@ internal sealed class GlobalFlags
     /// <summary>Says which context the flags have set aside, and why; null if none.</summary>
     public string? UnusedContext { get; set; }
 
+    /// <summary>The variables that say something else than <c>--context</c>, and do not count.</summary>
+    public IReadOnlyList<string> IgnoredVariables { get; set; } = [];
+
     /// <summary>True once the command has chosen its context, or none.</summary>
     public bool HasChosenContext { get; set; }
 

@@ -6,7 +6,7 @@ internal sealed class Settings(string prefix, ValueReader reader)
     private readonly SortedDictionary<string, GoodValue> _good = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string?> _byName = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<FormatException> _malformed = [];
-    private readonly List<FormatException> _duplicates = [];
+    private readonly List<FormatException> _remarks = [];
 
     public IReadOnlyDictionary<string, string?> ByName => _byName;
 
@@ -16,7 +16,7 @@ internal sealed class Settings(string prefix, ValueReader reader)
     /// <summary>One exception for each value that does not match the format.</summary>
     public IReadOnlyList<FormatException> Malformed => _malformed;
 
-    private IEnumerable<FormatException> Problems => _malformed.Concat(_duplicates);
+    private IEnumerable<FormatException> Problems => _malformed.Concat(_remarks);
 
     /// <summary>Returns the settings for these keys and values. A key with a malformed value keeps the settings that it has here.</summary>
     public Settings Next(IReadOnlyDictionary<string, string> values)
@@ -59,7 +59,9 @@ internal sealed class Settings(string prefix, ValueReader reader)
         {
             string keyName = reader.NameOf(key[prefix.Length..]);
             if (keysByName.TryGetValue(keyName, out string? other))
-                _duplicates.Add(new FormatException($"the keys '{other}' and '{key}' both stand for '{keyName}', and the second wins. Delete one of them"));
+                _remarks.Add(new FormatException($"the keys '{other}' and '{key}' both stand for '{keyName}', and the second wins. Delete one of them"));
+            if (reader.RemarkOn(key[prefix.Length..], value.Text) is { } remark)
+                _remarks.Add(remark);
             keysByName[keyName] = key;
             foreach ((string name, string? setting) in value.Settings)
                 _byName[name] = setting;

@@ -30,9 +30,16 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
         }
         catch (Exception failure) when (failure is JsonException or FormatException or KeyFileException or InvalidDataException or InvalidOperationException or ArgumentException)
         {
-            throw new FormatException($"the value of '{key}' is not {options.Format.ToString().ToUpperInvariant()}: {failure.Message}", failure);
+            throw new FormatException($"the value of {Described(key)} is not {options.Format.ToString().ToUpperInvariant()}: {failure.Message}", failure);
         }
     }
+
+    /// <summary>An empty YAML file is valid, but it is also what a failed command leaves.</summary>
+    /// <returns>Null if there is nothing to say about a value that was read.</returns>
+    public FormatException? RemarkOn(string key, string value) =>
+        options.Format == TenetValueFormat.Yaml && string.IsNullOrWhiteSpace(value) ? new($"the value of {Described(key)} is empty, so it has no settings") : null;
+
+    private static string Described(string key) => key.Length == 0 ? "the prefix's own key" : $"'{key}'";
 
     private static KeyValuePair<string, string?> Below(string name, string setting, string? value) =>
         new(name.Length == 0 ? setting : setting.Length == 0 ? name : ConfigurationPath.Combine(name, setting), value);

@@ -167,10 +167,17 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
         if (_lines.Count == limits.KeysMax)
             throw limits.TooManyKeys();
         if (!_lines.TryAdd(path, line))
-            throw new KeyFileException(line, $"The setting {KeyFileException.Quote(path)} is also in line {_lines[path]}; .NET ignores upper and lower case. Remove one of the two.");
-        if (value is null)
-            _nulls.Add(line);
-        else
+            throw new KeyFileException(line, $"The setting {KeyFileException.Quote(path)} is also in line {_lines[path]}; .NET ignores upper and lower case, and begins a section at a colon. Remove one of the two.");
+        if (value is not null)
+        {
             _settings.Add(new(path, value, line));
+            return;
+        }
+
+        _nulls.Add(line);
+
+        // In YAML, a list whose last item is removed becomes a null.
+        if (_openArrays == 0)
+            _arrays.Add(Below(path));
     }
 }

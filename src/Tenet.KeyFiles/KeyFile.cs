@@ -5,7 +5,7 @@ namespace Tenet.KeyFiles;
 /// <param name="Notes">What a person should know before the keys are written.</param>
 internal sealed record KeyFile(IReadOnlyList<KeyFileEntry> Entries, IReadOnlyList<string> Notes)
 {
-    /// <summary>The outermost arrays of a nested file, each as the beginning of its items' keys.</summary>
+    /// <summary>The outermost arrays of a nested file, and its nulls, which may be emptied arrays. Each is the beginning of its items' keys.</summary>
     public IReadOnlyList<byte[]> Arrays { get; init; } = [];
 
     public KeyFile WithNote(string note) => this with { Notes = [.. Notes, note] };

@@ -83,10 +83,15 @@ internal sealed class YamlEvents : IParser
         // The parser overlooks the colon after a word that begins with *, and would end such a key at the next one.
         if (Current is Scalar { Style: ScalarStyle.Plain } plain && plain.Value.Contains(": ", StringComparison.Ordinal))
             throw new KeyFileException(plain.Start.Line, "A key or value with * and a colon needs quotes.");
+        if (Current is Scalar { Style: ScalarStyle.Plain } text && LooksLikeEntry(text.Value))
+            throw new KeyFileException(text.Start.Line, "A no-break space follows the colon. Replace it with a space, or put the text in quotes.");
         if (Current is Scalar scalar)
             Current = WithoutStandIns(scalar);
         return Current is not null;
     }
+
+    /// <summary>Text from a web page can have a no-break space behind a name's colon. To YAML, name and value are then one text.</summary>
+    private static bool LooksLikeEntry(string text) => text.AsSpan().IndexOfAny(' ', '\u00a0') is > 1 and var space && text[space] != ' ' && text[space - 1] == ':';
 
     private static Scalar WithoutStandIns(Scalar scalar)
     {

@@ -104,6 +104,7 @@ public sealed class GoodSettingsTests : IAsyncLifetime
         IEnumerable<KeyValuePair<string, string?>> settings = Load(static options => options.Format = TenetValueFormat.Yaml).AsEnumerable();
 
         Assert.Equal(expected, string.Join(' ', settings.Where(static one => one.Value is not null).Select(static one => $"{one.Key}={one.Value}").Order(StringComparer.Ordinal)));
+        Assert.Equal(yaml.Length == 0 ? ["the value of 'K' is empty, so it has no settings"] : [], _failures.Select(static failure => failure.Message));
     }
 
     private static void Validate(IConfiguration settings) => settings.GetValue<int>("Discount");

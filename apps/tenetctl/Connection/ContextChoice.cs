@@ -84,14 +84,20 @@ internal static class ContextChoice
             if (flags.IsFromVariable(flag) && own.Length > 0 && Path.GetFullPath(flag.Value) != own)
                 warnings.Line(TerminalText.Safe($"warning: {GlobalFlags.VariableName(flag)} is set, and wins over the {flag.Name} of the context {name}"));
         }
+
+        // A context has no password, so these count beside --context too. A member then ignores the name in the certificate.
+        if (flags.Context.IsGiven && file.Cert.Length > 0 && Array.Find<Flag>([flags.AuthJwtToken, flags.User], flags.IsFromVariable) is { } login)
+            warnings.Line(TerminalText.Safe($"warning: {GlobalFlags.VariableName(login)} is set, and wins over the user in the certificate of the context {name}"));
     }
 
     /// <summary>A variable that says the same as the context is not worth a warning.</summary>
     private static void WarnOfIgnoredVariables(GlobalFlags flags, OutputWriter warnings)
     {
-        string[] ignored = [.. flags.OfContext.Prepend(flags.Context).Where(flag => flags.VariableOf(flag) is { } value && value != TextOf(flag)).Select(GlobalFlags.VariableName)];
-        if (ignored.Length > 0)
-            warnings.Line(TerminalText.Safe($"warning: --context {flags.Context.Value} is used, and not {string.Join(", ", ignored)}"));
+        IEnumerable<Flag> differing = flags.OfContext.Prepend(flags.Context).Where(flag => flags.VariableOf(flag) is { } value && value != TextOf(flag));
+        string[] machine = flags.UsedContext is not null && NamesMachine() ? [MachineLayout.Variable] : [];
+        flags.IgnoredVariables = [.. differing.Select(GlobalFlags.VariableName), .. machine];
+        if (flags.IgnoredVariables.Count > 0)
+            warnings.Line(TerminalText.Safe($"warning: --context {flags.Context.Value} is used, and not {string.Join(", ", flags.IgnoredVariables)}"));
 
         static string TextOf(Flag flag) => flag is Flag<IReadOnlyList<string>> list ? string.Join(',', list.Value) : flag.ValueText;
     }

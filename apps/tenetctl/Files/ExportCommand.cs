@@ -25,6 +25,7 @@ internal sealed class ExportCommand
 
     /// <summary>The keys of locks that were left out.</summary>
     private long _lockKeys;
+    private long _protectionKeys;
 
     private ExportCommand(FlagSet flags)
     {
@@ -117,8 +118,7 @@ internal sealed class ExportCommand
             await session.ReadPastAsync(keys.FindAsync);
             Totals totals = await session.ReadPastAsync(_ => SaveAsync(keys.ReadAsync().Where(IsWanted), format, invocation));
             Report(invocation.Console.Error, totals, keys);
-            if (_lockKeys > 0)
-                invocation.Console.Error.Line($"Left out: {PlanReports.Keys(_lockKeys)} of locks or elections. --include-locks exports them too.");
+            ReportOtherKeys(invocation.Console.Error);
             keys.Omissions.Report(invocation.Console);
             return ExitCode.Success;
         }
@@ -144,10 +144,19 @@ internal sealed class ExportCommand
     /// <summary>An import would write the key of a lock without its lease, and Go's clients would wait for it for ever.</summary>
     private bool IsWanted(KeyValue pair)
     {
+        _protectionKeys += ProtectionKey.Is(pair.Key.Span, pair.Value.Span) ? 1 : 0;
         if (_locks.Value || !LockKey.Is(pair))
             return true;
         _lockKeys++;
         return false;
+    }
+
+    private void ReportOtherKeys(OutputWriter error)
+    {
+        if (_lockKeys > 0)
+            error.Line($"Left out: {PlanReports.Keys(_lockKeys)} of locks or elections. --include-locks exports them too.");
+        if (_protectionKeys > 0)
+            error.Line($"The file has {PlanReports.Keys(_protectionKeys)} of Data Protection. Whoever reads them can forge cookies, so keep it out of a repository.");
     }
 
     private async Task<Totals> SaveAsync(IAsyncEnumerable<KeyValue> pairs, KeyFileFormat format, Invocation invocation)

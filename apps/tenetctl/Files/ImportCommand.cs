@@ -30,7 +30,7 @@ internal sealed class ImportCommand
         _onlyNew = flags.Switch("only-new", false, "leave keys that exist as they are");
         _prune = flags.Switch("prune", false, "make --prefix equal to the file: delete the keys below it that the file does not have");
         _check = flags.Switch("check", false, "write nothing, and exit with 7 if the cluster differs from the file");
-        _values = flags.Switch("values", false, "show old and new values in the preview. It is on with --prune; --values=false keeps secrets out of a log");
+        _values = flags.Switch("values", false, "show old and new values in the text of the preview. It is on with --prune; --values=false keeps secrets out of a log");
         _base64 = flags.Text("base64", "", "what values that begin with base64: are, if the file does not show it: text or bytes");
         _base64.Words = ["text", "bytes"];
         _plan = new PlanFlags(flags);
@@ -82,6 +82,8 @@ internal sealed class ImportCommand
             foreach (string note in file.Notes)
                 session.Console.Error.Line($"Note: {note}");
             session.Console.Error.Flush();
+            if (_prune.Value)
+                RequireFitForPruning(file.Entries);
             List<KeyFileEntry> entries = Moved(file.Entries);
             using ChangePlan plan = await new ImportPlanner(session, _onlyNew.Value, ShowsValues).PlanAsync(entries);
             long leftovers = await AddSurplusAsync(session, plan, entries, file.Arrays);
@@ -115,6 +117,16 @@ internal sealed class ImportCommand
             throw new CommandException(ExitCode.BadArguments, "--prune needs --prefix, below which it deletes. If the file's keys have the prefix already, give it to --strip-prefix too");
         if (char.IsLetterOrDigit(last))
             throw new CommandException(ExitCode.BadArguments, $"with --prune, the prefix must end with a separator such as /. It would also delete {GoQuote.Text(_prefix.Value + "2/a")}");
+    }
+
+    /// <summary>Either mistake would delete every key of the prefix.</summary>
+    private void RequireFitForPruning(IReadOnlyList<KeyFileEntry> entries)
+    {
+        if (entries.Count == 0)
+            throw new KeyFileException("The file has no keys. To delete all keys of the prefix, use `del --prefix`.");
+        ByteString prefix = Prefix;
+        if (!_stripPrefix.IsGiven && entries.All(entry => entry.Key.AsSpan().StartsWith(prefix.Span)))
+            throw new KeyFileException($"Its keys begin with the prefix already. Add --strip-prefix {UndoCommand.Quoted(prefix.Span)}, or --strip-prefix= if they are to have it twice.");
     }
 
     /// <returns>The number of keys that stay, although they are items of the file's arrays.</returns>

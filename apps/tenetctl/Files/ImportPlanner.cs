@@ -22,6 +22,7 @@ internal sealed class ImportPlanner(Session session, bool onlyNew, bool keepsLiv
     private const int SmallBytesMax = 16 << 10;
 
     private readonly KeyNote _equal = new("equal_keys", "Equal, and not written");
+    private readonly KeyNote _expiring = new("equal_leased", "Equal, but they have a lease, and expire with it");
     private readonly KeyNote _left = new("left", "Left as they are (--only-new), although the file has other values");
     private readonly KeyNote _leased = new("lease_kept", "Keys to change that keep their lease, and expire with it");
 
@@ -37,7 +38,7 @@ internal sealed class ImportPlanner(Session session, bool onlyNew, bool keepsLiv
         ChangePlan plan = new((await session.TryCallAsync(KvMethods.Txn, Reads(entries.Take(1)), session.Bounded)).Header) { KeepsLiveValues = keepsLiveValues };
         try
         {
-            plan.Notes.AddRange(_leased, _left, _equal);
+            plan.Notes.AddRange(_leased, _expiring, _left, _equal);
             using ProgressLine progress = new(session.Console);
             for (int done = 0; done < entries.Count;)
             {
@@ -76,6 +77,8 @@ internal sealed class ImportPlanner(Session session, bool onlyNew, bool keepsLiv
         if (Change.AreEqual(live, wanted))
         {
             _equal.Add(wanted.Key);
+            if (wanted.Lease != 0)
+                _expiring.Add(wanted.Key);
             plan.Add(live, wanted);
             return;
         }

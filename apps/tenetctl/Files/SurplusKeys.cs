@@ -39,7 +39,7 @@ internal sealed class SurplusKeys(Session session, ChangePlan plan, IEnumerable<
     /// <exception cref="CallException">A read failed.</exception>
     public async Task<long> NameLeftoversAsync(IEnumerable<ByteString> arrays)
     {
-        KeyNote leftovers = new("leftover_items", "Items of arrays that the file does not have. They stay in force; --prune deletes them");
+        KeyNote leftovers = new("leftover_items", "Left over from arrays or sections that the file has shortened or emptied. They stay in force; --prune deletes them");
         KeyNote unread = new("arrays_not_read", "Arrays that may have further items, which this user may not read");
         plan.Notes.InsertRange(0, [leftovers, unread]);
         foreach (ByteString[] some in arrays.Chunk(ReadsAtOnce))

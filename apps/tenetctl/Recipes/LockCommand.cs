@@ -51,7 +51,7 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
         return command;
     }
 
-    private static async Task<int> HoldAsync(Session session, HeldLock held, CancellationToken interrupted)
+    private static async Task<int> HoldAsync(Session session, HeldLock held, int lostCode, CancellationToken interrupted)
     {
         RangeResponse own = await session.CallAsync(KvMethods.Range, new() { Key = Keys.Bytes.Of(held.Key) }, CallOptions.None);
         if (own.Kvs.Count == 0)
@@ -60,7 +60,7 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
         // etcdctl prints an empty value here, and scripts read that.
         own.Kvs[0].Value = Google.Protobuf.ByteString.Empty;
         session.Display.Show(KeyReports.Get(own));
-        await Waiting.HoldAsync("session expired", held.Lost, interrupted);
+        await Waiting.HoldAsync("session expired", held.Lost, interrupted, lostCode);
         return ExitCode.Success;
     }
 
@@ -70,14 +70,17 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
         console.Error.Flush();
     }
 
-    /// <summary>Behind the command's name, etcdctl takes its own flags and refuses all others. So scripts may have the first kind there, and none has the second.</summary>
+    /// <summary>
+    /// Behind the command's name, etcdctl takes its own flags and refuses all others. So scripts may have the first kind there, and none has the second.
+    /// Its <c>-h</c> runs nothing and ends with 0, which no script means.
+    /// </summary>
     private string? CheckPlace(Flag flag, int argumentsBefore)
     {
         if (argumentsBefore < 2)
             return null;
         _late.Add(flag);
-        bool isTenets = flag == globals.Context || flag == _wait || flag == _stopsOnLoss || flag == _who;
-        return isTenets ? $"--{flag.Name} stands behind the command's name. If it is the command's, put -- before the command. If it is tenetctl's, move it before the command" : null;
+        bool isRefused = flag.Name == "help" || flag == globals.Context || flag == _wait || flag == _stopsOnLoss || flag == _who;
+        return isRefused ? $"--{flag.Name} stands behind the command's name. If it is the command's, put -- before the command. If it is tenetctl's, move it before the command" : null;
     }
 
     private async Task<int> RunAsync(Invocation invocation)
@@ -87,18 +90,22 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
         foreach (Flag flag in _late.Distinct())
             Warn(invocation.Console, $"--{flag.Name} is taken as a flag of tenetctl, and the command does not get it. To pass it on, put -- before the command");
         await using Session session = await Session.OpenAsync(globals, invocation);
-        string name = invocation.Arguments[0];
+        string name = invocation.Arguments is [var first, ..] ? first : "";
         if (_who.Value)
             return await LockQueues.ShowAsync(session, name);
         using Interruption interruption = new(session.Cancellation);
         string[] command = [.. invocation.Arguments.Skip(1)];
+        if (command.Length > 0 && globals.IgnoredVariables.Count > 0)
+            Warn(session.Console, $"--context is only for the lock. The command still gets {string.Join(", ", globals.IgnoredVariables)}");
         await using HeldLock held = await AcquireAsync(session, name, command, interruption.Token);
-        return command.Length > 0 ? await RunAsync(session, name, held, command) : await HoldAsync(session, held, interruption.Token);
+        return command.Length > 0
+            ? await RunAsync(session, name, held, command)
+            : await HoldAsync(session, held, _stopsOnLoss.Value ? OwnExitCode.LockLost : ExitCode.Error, interruption.Token);
     }
 
     private void Check(IReadOnlyList<string> arguments)
     {
-        if (arguments.Count == 0)
+        if (arguments.Count == 0 && !_who.Value)
             throw new CommandException(ExitCode.BadArguments, "lock takes a lock name argument and an optional command to execute");
         if (_wait.Value < TimeSpan.Zero || _wait.Value > WaitMax)
             throw new CommandException(ExitCode.BadArguments, $"--wait must be between 0 and {WaitMax.Days}d. To wait for ever, leave it out");

@@ -34,11 +34,11 @@ internal static class Waiting
 
     /// <summary>Holds it until the user interrupts the command.</summary>
     /// <exception cref="CommandException">It was lost.</exception>
-    public static async Task HoldAsync(string lostText, CancellationToken lost, CancellationToken interrupted)
+    public static async Task HoldAsync(string lostText, CancellationToken lost, CancellationToken interrupted, int lostCode = ExitCode.Error)
     {
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(lost, interrupted);
         await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!interrupted.IsCancellationRequested)
-            throw new CommandException(ExitCode.Error, lostText);
+            throw new CommandException(lostCode, lostText);
     }
 }

@@ -10,7 +10,8 @@ namespace Tenet.Client;
 /// <summary>Words who has asked for which keys, because a member's refusal does not.</summary>
 internal static class DeniedAttempt
 {
-    private const int KeysMax = 3;
+    /// <summary>Only the member knows which key of a transaction it has refused, so all are named.</summary>
+    private const int KeysMax = 20;
 
     /// <summary>Who a client is to the cluster. As in etcd, a token comes before a password, and that before a certificate.</summary>
     public static string CallerOf(TenetClientOptions options, SslClientAuthenticationOptions? tls) => options switch
@@ -46,6 +47,7 @@ internal static class DeniedAttempt
         PutRequest put => [$"write {Quoted(put.Key)}"],
         DeleteRangeRequest deletion => [$"delete {Keys(deletion.Key, deletion.RangeEnd)}"],
         WatchCreateRequest watch => [$"watch {Keys(watch.Key, watch.RangeEnd)}"],
+        Protocol.Tenetpb.ChangesRequest changes => [$"list the changes of {Keys(changes.Key, changes.RangeEnd)}"],
         Compare condition => [$"read {Keys(condition.Key, condition.RangeEnd)}"],
         RequestOp one => PartsOf(one.RequestRange ?? one.RequestPut ?? one.RequestDeleteRange ?? (object?)one.RequestTxn),
         TxnRequest txn => txn.Success.Concat<object>(txn.Failure).Concat(txn.Compare).SelectMany(PartsOf),

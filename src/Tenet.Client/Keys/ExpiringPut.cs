@@ -1,5 +1,6 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client;
@@ -15,14 +16,17 @@ internal static class ExpiringPut
         {
             return await calls.UnaryAsync(KvMethods.Put, put, options, cancellation).ConfigureAwait(false);
         }
-        catch (CallException refusal) when (refusal is AccessDeniedException or TooLargeException || FailureKinds.IsFullPrefix(refusal))
+        catch (CallException refusal) when (HasWrittenNothing(refusal))
         {
-            // Nothing was written. A caller that tries again and again must not pile up leases.
+            // A caller that tries again and again must not pile up leases.
             Task revocation = calls.UnaryAsync(LeaseMethods.LeaseRevoke, new LeaseRevokeRequest { ID = put.Lease }, options, cancellation);
             await revocation.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
+
+    private static bool HasWrittenNothing(CallException refusal) =>
+        refusal is AccessDeniedException or TooLargeException || FailureKinds.IsFullPrefix(refusal) || refusal.Message == EtcdErrors.KeyNotFound.Message;
 
     private static async Task<long> GrantAsync(ClientInvoker calls, TimeSpan timeToLive, CallOptions options, CancellationToken cancellation)
     {

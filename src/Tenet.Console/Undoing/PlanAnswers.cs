@@ -58,7 +58,7 @@ internal static class PlanAnswers
         ChangePlan plan = rollback.Plan;
         foreach (Change change in ChangePlan.Kinds.SelectMany(plan.Read))
             await lines.ItemAsync(json => json.WriteChange(change));
-        KeyNote[] leftOut = [rollback.WrittenSince, rollback.Expired, rollback.Leased, rollback.Locks];
+        KeyNote[] leftOut = [rollback.WrittenSince, rollback.Expired, rollback.Leased, rollback.Locks, rollback.Protection];
         await lines.EndAsync(plan.ClusterId, json =>
         {
             json.WriteState("from", rollback.From);

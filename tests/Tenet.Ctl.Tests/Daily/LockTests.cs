@@ -72,7 +72,7 @@ public sealed class LockTests : IDisposable
     {
         await using Stage stage = await Stage.StartAsync();
         CommandLine.Command command = CommandTree.Create().Root.Commands.Single(static one => one.Name == "lock");
-        foreach (CommandLine.Flag flag in command.Flags.All.Concat(command.InheritedFlags()).Where(flag => flag != command.Help))
+        foreach (CommandLine.Flag flag in command.Flags.All.Concat(command.InheritedFlags()))
         {
             // The line fails before it connects, so that each flag may have any value.
             string value = flag is CommandLine.Flag<IReadOnlyList<string>> ? "a.test:1" : flag.ValueText;

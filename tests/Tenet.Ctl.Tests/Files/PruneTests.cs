@@ -46,6 +46,43 @@ public sealed class PruneTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_key_with_a_lease_is_named_for_what_becomes_of_it()
+    {
+        await _stage.GrantAsync(1);
+        await _stage.PutAsync("/app/gone", "x", lease: 1);
+        await _stage.PutAsync("/app/same", "x", lease: 1);
+
+        ToolRun run = (await ImportAsync("same: x\n", "--prefix /app/ --prune -y")).Says(0, "a registration (1):\n  /app/gone\n", "expire with it (1):\n  /app/same\n");
+
+        Assert.DoesNotContain("Kept", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rollback_deletes_no_key_of_data_protection_but_brings_one_back_and_an_export_warns_of_it()
+    {
+        long written = await _stage.PutAsync($"/app/key-{KeyId}", $"<key id=\"{KeyId}\" version=\"1\" />");
+
+        (await _stage.RunAsync("rollback /app/ --to 1 -y")).Says(0, "Data Protection needs them", "Nothing to write");
+        (await _stage.RunAsync("export /app/")).Says(0, "1 key of Data Protection");
+
+        await _stage.DeleteAsync("/app/");
+        (await _stage.RunAsync($"rollback /app/ --to {written} -y")).Says(0, "Created 1");
+    }
+
+    [Theory]
+    [InlineData("{}", "has no keys")]
+    [InlineData("[]", "has no keys")]
+    [InlineData("/app/a: 1", "Add --strip-prefix /app/,")]
+    public async Task A_file_that_would_empty_the_prefix_is_refused(string file, string refusal)
+    {
+        await _stage.PutAsync("/app/a", "1");
+
+        (await ImportAsync(file, "--prefix /app/ --prune -y")).Says(3, refusal);
+
+        (await ImportAsync("/app/a: 1", "--prefix /app/ --strip-prefix /app/ --prune --check")).Says(0);
+    }
+
+    [Fact]
     public async Task The_undo_reaches_deleted_keys_outside_the_folder_of_the_files_keys()
     {
         await _stage.PutAsync("/app/other", "kept");
@@ -64,6 +101,7 @@ public sealed class PruneTests : IAsyncLifetime
         (await ImportAsync(After, "--prefix /app/ -y")).Says(0, "--prune deletes them (2):\n  /app/Admins/2\n  /app/Hosts/0/Port\n", "deleted 0");
 
         (await ImportAsync(After, "--prefix /app/ --check")).Says(7, "/app/Admins/2");
+        (await ImportAsync("Admins:\nHosts: [{Name: a, Port: 1}]\n", "--prefix /app/ --check")).Says(7, "/app/Admins/0");
     }
 
     [Theory]
@@ -89,6 +127,7 @@ public sealed class PruneTests : IAsyncLifetime
     [InlineData("utf-8", "A:\n  B: 1\n  b: 2\n")]
     [InlineData("utf-8", "A:\n  B: !vault secret\n")]
     [InlineData("utf-8", "A:\n  B: {{ template }}\n")]
+    [InlineData("utf-8", "A:\n  B:\u00a01\nC:\n  D: 2\n")]
     [InlineData("latin1", "A:\n  B: é\n")]
     public async Task The_provider_and_an_import_read_a_yaml_file_alike_or_refuse_the_same_line(string name, string text)
     {

@@ -212,6 +212,10 @@ public sealed class SpaceCommandTests
     {
         private Action? _act = act;
 
-        public override void Flush() => Interlocked.Exchange(ref _act, null)?.Invoke();
+        public override void Flush()
+        {
+            if (Length > 0)
+                Interlocked.Exchange(ref _act, null)?.Invoke();
+        }
     }
 }

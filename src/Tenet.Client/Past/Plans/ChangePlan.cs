@@ -10,6 +10,8 @@ namespace Tenet.Client.Past.Plans;
 internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance = null) : IDisposable
 {
     private readonly ChangeSpool[] _spools = [new(allowance), new(allowance), new(allowance)];
+    private readonly KeyNote _leasedDeleted = new("leased_deleted", "Keys to delete that have a lease. A running client may hold them as a lock or a registration");
+    private readonly KeyNote _leaseRemoved = new("lease_removed", "Keys to change that lose their lease, and then never expire");
 
     /// <summary>The kinds that write, in the usual order of writing. Deletions come last, so that a run that is interrupted has lost least.</summary>
     public static IReadOnlyList<ChangeKind> Kinds { get; } = [ChangeKind.Create, ChangeKind.Change, ChangeKind.Delete];
@@ -30,11 +32,7 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
     public long Bytes { get; private set; }
 
     /// <summary>What the preview points out. A command may add its own.</summary>
-    public List<KeyNote> Notes { get; } =
-    [
-        new("leased_deleted", "Keys to delete that have a lease. A running client may hold them as a lock or a registration"),
-        new("lease_removed", "Keys to change that lose their lease, and then never expire"),
-    ];
+    public List<KeyNote> Notes => field ??= [_leasedDeleted, _leaseRemoved];
 
     /// <summary>Adds a key, which must not be in the plan yet.</summary>
     /// <param name="live">The key as it was read, with its mod revision; null if it does not exist.</param>
@@ -50,7 +48,7 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
         }
 
         if (live is { Lease: not 0 } && wanted is not { Lease: not 0 })
-            Notes[wanted is null ? 0 : 1].Add(change.Key);
+            (wanted is null ? _leasedDeleted : _leaseRemoved).Add(change.Key);
         Bytes += wanted?.CalculateSize() ?? change.Key.Length;
         Pair? guard = live is null || KeepsLiveValues ? live : new() { Key = live.Key, ModRevision = live.ModRevision };
         _spools[(int)kind].Add(new(guard, wanted) { FreesSpace = wanted is null || wanted.Value.Length < live?.Value.Length });

@@ -16,7 +16,7 @@ internal sealed class Rollback : IDisposable
     public Rollback(ChangePlan plan, PastState from, PastState to)
     {
         (Plan, From, To) = (plan, from, to);
-        plan.Notes.AddRange([Regained, Permanent, Expired, Leased, Locks, WrittenSince, InDoubt, _terminating]);
+        plan.Notes.AddRange([Regained, Permanent, Expired, Leased, Locks, Protection, WrittenSince, InDoubt, _terminating]);
     }
 
     public ChangePlan Plan { get; }
@@ -44,6 +44,8 @@ internal sealed class Rollback : IDisposable
     public KeyNote Leased { get; } = new("left_out_leased", "Left out, because they have a lease");
 
     public KeyNote Locks { get; } = new("left_out_locks", "Left out, because they belong to locks or elections");
+
+    public KeyNote Protection { get; } = new("left_out_protection", "Not deleted, because Data Protection needs them to read cookies and tokens. Delete them yourself if you mean to");
 
     public KeyNote WrittenSince { get; } = new("written_since", "Kept as they are, because they were written since");
 

@@ -105,6 +105,8 @@ internal sealed class RollbackPlanner(ClusterLink link)
             rollback.Add(new(live, past));
         else if (!ChangesLocks && (LockKey.Is(live) || LockKey.Is(past)))
             rollback.Locks.Add((live ?? past)!.Key);
+        else if (past is null && ProtectionKey.Is(live!.Key.Span, live.Value.Span))
+            rollback.Protection.Add(live.Key);
         else if (KeepsLeased && live is { Lease: not 0 })
             rollback.Leased.Add(live.Key);
         else if (past is not { Lease: not 0 })
