@@ -120,7 +120,7 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
         await using Window window = await OpenAsync();
         await window.OpenRollbackAsync("/", "2");
         await window.CountsAsync("1 to change, 1 left out");
-        await window.Field("Also change locks and elections").CheckAsync();
+        await window.Field("Also change locks and elections. A holder can lose its lock while it works").CheckAsync();
         await window.AcceptAsync("1 to delete, 1 to change", "Roll back");
         await Store.HoldsAsync("/limit=5");
     }
