@@ -69,7 +69,8 @@ public sealed class GoodSettingsTests : IAsyncLifetime
 
         Assert.Contains("Discount", Assert.Single(_failures).Message, StringComparison.Ordinal);
         Assert.Equal(("5", null), (settings["Discount"], settings["Name"]));
-        IConfigurationRoot restarted = Load(Validated);
+        File.Copy(_directory["cache"], _directory["copy"]);
+        IConfigurationRoot restarted = Load(options => (options.Validate, options.CacheFile) = (Validate, _directory["copy"]));
         Assert.Equal(("5", null), (restarted["Discount"], restarted["Name"]));
 
         await _client.Kv.PutAsync("app/Discount", "7");

@@ -135,6 +135,23 @@ public sealed class ServiceRegistrationTests
     private static Task<KeyValue> FoundAsync(TenetClient client, long version = 1) =>
         Eventually.GetAsync("the instance is registered", async _ => await client.Kv.GetAsync(Key) is { } found && found.Version == version ? found : null);
 
+    [Fact]
+    public async Task A_denial_that_lasts_is_logged_once()
+    {
+        await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
+        await using TenetClient root = await LimitedUser.AddAsync(server, Permission.Types.Type.Write, "services/");
+        await using TenetClient client = server.Client(_clock, LimitedUser.LogIn);
+        using IHost host = await StartAsync(client);
+
+        // Each attempt begins its pause, so the third pause shows that two have failed.
+        await _clock.ElapseAsync(s_pause);
+        await _clock.ElapseAsync(s_pause);
+        await _clock.WaitForTimerAsync(s_pause);
+
+        Assert.Equal(1, Lines("could not be registered"));
+        await host.StopAsync();
+    }
+
     private int Lines(string text) => _log.Told.Count(line => line.Contains(text, StringComparison.Ordinal));
 
     private async Task<IHost> StartAsync(TenetClient client)

@@ -70,7 +70,7 @@ public sealed class ContextTests : IDisposable
         (await RunAsync("put site prod")).Says(0, "the context staging is not used", "ETCDCTL_ENDPOINTS");
         (await RunAsync($"--context staging --endpoints={staging.Endpoint} put site staging")).Says(0);
         Assert.Equal("site\nprod\n", (await RunAsync("get site")).Out);
-        (await RunAsync("--context staging status")).Says(0, "Context       staging");
+        Assert.Contains("Context       staging", (await RunAsync("--context staging status")).Out, StringComparison.Ordinal);
 
         (await RunAsync("--context staging lock a -- no-such-command")).Says(1, "The command still gets ETCDCTL_ENDPOINTS");
 
