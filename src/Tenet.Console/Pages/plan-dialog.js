@@ -145,7 +145,8 @@ class PlanDialog {
     await new Promise(resolve => { setTimeout(resolve, delay); });
     try {
       work.signal.throwIfAborted();
-      const plan = await make(work, { restoresExpired: this.#expired.input.checked, keepsLeased: this.#leased.input.checked, changesLocks: this.#locks.input.checked });
+      const choices = { restoresExpired: this.#expired.input.checked, keepsLeased: this.#leased.input.checked, changesLocks: this.#locks.input.checked };
+      const plan = await make(work, choices);
       work.signal.throwIfAborted();
       work.report(typeof plan === 'string' ? plan : '');
       if (typeof plan !== 'string') this.#offer(plan);

@@ -3,11 +3,13 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Rpc.Http;
+using Tenet.Rpc.Tests.Limits;
 using Tenet.Rpc.Tests.Support;
 
 namespace Tenet.Rpc.Tests.Http;
 
-/// <summary>Pages that are written anew for every request.</summary>
+/// <summary>Pages that are written anew for every request. They run alone, because another test could take a piece from the shared pool between two scrapes.</summary>
+[Collection(nameof(ConnectionLimitTests.Alone))]
 public sealed class PooledBodyTests
 {
     [Fact]
