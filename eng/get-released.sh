@@ -3,14 +3,11 @@
 #   DIR/packages   its NuGet packages
 #   DIR/tenet      its member, for an installed .NET. DIR/tenetctl and DIR/tenetutl have its tools
 #   DIR/programs   the programs with which it tested its packages
-#   usage: eng/get-released.sh [--native] [COMMIT]   the newest of eng/releases.txt unless told
-# With --native, for benchmarks, DIR has only the folders tenet and tenetctl, with native programs.
+#   usage: eng/get-released.sh [COMMIT]   the newest of eng/releases.txt unless told
 set -euo pipefail
 cd "$(dirname "$0")/.."
-kind=
-[[ ${1:-} != --native ]] || { kind=-native; shift; }
 commit=${1:-$(grep '^[0-9a-f]' eng/releases.txt | tail -n 1)}
-dir=$HOME/.cache/tenet-released/$commit$kind
+dir=$HOME/.cache/tenet-released/$commit
 mkdir -p "${dir%/*}"
 # Two test projects ask for it at the same time.
 exec 9>"$dir.lock"
@@ -24,18 +21,10 @@ if [[ ! -d $dir/tenetctl ]]; then
   mkdir "$work/source" "$work/built"
   git archive "$commit" | tar -x -C "$work/source"
   # Build servers would inherit the lock and keep it.
-  if [[ $kind ]]; then
-    platform=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
-    for program in tenet tenetctl; do
-      (cd "$work/source" && dotnet publish "apps/$program" -c Release -r "$platform" -v q \
-        -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:ProgramsDir="$work/built") >&2 9>&-
-    done
-  else
-    (cd "$work/source" && dotnet pack packaging/packages.proj -o "$work/built/packages" -v q \
-      -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:TenetAllFrameworks=false) >&2 9>&-
-    for program in tenet tenetctl tenetutl; do cp -r "$work/source/artifacts/bin/$program/release" "$work/built/$program"; done
-    cp -r "$work/source/tests/Tenet.Samples.Tests/Programs" "$work/built/programs"
-  fi
+  (cd "$work/source" && dotnet pack packaging/packages.proj -o "$work/built/packages" -v q \
+    -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:TenetAllFrameworks=false) >&2 9>&-
+  for program in tenet tenetctl tenetutl; do cp -r "$work/source/artifacts/bin/$program/release" "$work/built/$program"; done
+  cp -r "$work/source/tests/Tenet.Samples.Tests/Programs" "$work/built/programs"
   rm -rf "$dir"
   mv "$work/built" "$dir"
 fi

@@ -11,12 +11,12 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|latency|kubernetes|large|fleet|rotation|audit|single|cluster|failover|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
+        usage: ./dev bench [footprint|latency|kubernetes|large|fleet|rotation|audit|single|cluster|failover|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload|all|chart] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           latency          puts and gets at 200/s on volumes like a cloud's, beside their floor; run it as root; --members 1 or 3, --value-bytes 2000 or 15000
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
-          large            objects of 15 KB and bulk work, beside etcd, an earlier Tenet, and the floor of each figure; its options are at the end
+          large            objects of 15 KB and bulk work, beside etcd and the floor of each figure; its options are at the end
           fleet            thousands of agents, each with a TLS connection, a lease, a key and a watch; its options are at the end
           rotation         a change of CA on three members of Tenet under that load; it fails if a call does
           audit            that load on three members with an audit log beside three without; --only 200, 1000, full or strict
@@ -33,6 +33,8 @@ internal sealed class BenchOptions
           history          tenetctl history among --changes puts (default 1000000) on a member with --limit MiB (default 512); the cost of authors
           client           Tenet.Client beside dotnet-etcd: puts and gets of one client, and what each takes of processors and memory in the client
           overload         ten loads that end or stall a server, beside a second client; its options are at the end
+          all              every table of docs/reference/benchmarks.md, in about two hours; run it as root. It takes only the last four options
+          chart            measures nothing, and makes the chart and the headline tables again from those tables
 
           --quick          short runs and a tenth of the keys: about three minutes for single and cluster
           --only A,B       some of the scenarios; footprint: size, start, idle, ctl, large; single: put, get, range, latency, watch, lease, delay;
@@ -69,8 +71,7 @@ internal sealed class BenchOptions
 
         large takes --tenet, --tenetctl, --directory, --repetitions, --quick (one repetition with less data), and:
 
-          --servers A,B    some of etcd, earlier (Tenet of commit 9f33e778), tenet and floor
-          --earlier FILE   the earlier native program, instead of building it. Its tenetctl is ../tenetctl/tenetctl, and is left out if there is none
+          --servers A,B    some of etcd, tenet and floor
           --only A,B       some of the parts: updates (with memory and compaction), paced (2 KB at 200/s), list, stream, get, snapshot,
                            questions (three narrow calls among --keys, default 1000000, and among a tenth), deleted (a compaction of --keys, default 500000).
                            The others run only when named: join (a new member), keys-only, upkeep (a compaction and a defragmentation of --keys,
@@ -172,9 +173,6 @@ internal sealed class BenchOptions
     /// <summary>The build of its tool for files.</summary>
     public string TenetUtl => Path.GetFullPath(_values.GetValueOrDefault("tenetutl", "artifacts/publish/tenetutl/tenetutl"));
 
-    /// <summary>The earlier build that large objects are compared with; null to build it.</summary>
-    public string? Earlier => _values.TryGetValue("earlier", out string? path) ? Path.GetFullPath(path) : null;
-
     private bool Quick => _values.ContainsKey("quick");
 
     /// <summary>Parses the command line; returns null if it is invalid.</summary>
@@ -190,7 +188,7 @@ internal sealed class BenchOptions
             else if (name is "quick" or "help" or "keep" or "heap-limit")
                 options._values[name] = "";
             else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "rate" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
-                or "members" or "value-bytes" or "leases" or "limit" or "agents" or "objects" or "changes" or "earlier" && i + 1 < arguments.Length)
+                or "members" or "value-bytes" or "leases" or "limit" or "agents" or "objects" or "changes" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else
                 return null;
@@ -205,7 +203,7 @@ internal sealed class BenchOptions
 
     /// <summary>The group with every option that changes what is measured, in alphabetical order. It names the run's table in the manual.</summary>
     public string Command(string group) => string.Join(' ', _values
-        .Where(static option => option.Key is not ("keep" or "earlier" or "tenet" or "tenetctl" or "tenetutl" or "directory"))
+        .Where(static option => option.Key is not ("keep" or "tenet" or "tenetctl" or "tenetutl" or "directory"))
         .Select(static option => $"--{option.Key} {option.Value}".TrimEnd())
         .Order(StringComparer.Ordinal)
         .Prepend(group));

@@ -13,7 +13,7 @@ internal sealed class HistoryBench(BenchOptions options, ServerProgram tenet)
 
     private const string RareKey = RarePrefix + "key";
 
-    private readonly List<string[]> _rows = [["", ServerProgram.TenetName, "wanted"]];
+    private readonly List<string[]> _rows = [["", ServerProgram.TenetName]];
 
     public async Task<Report> RunAsync()
     {
@@ -27,29 +27,29 @@ internal sealed class HistoryBench(BenchOptions options, ServerProgram tenet)
             tenet.Client.Output("put", RareKey, "value", "--endpoints", BenchServer.Url(server.Port));
             puts = await Load.RunColdAsync(server, [server], Requests.Put, Requests.RandomPuts(options.Scale.Keys), options.Changes);
             await Task.Delay(options.Scale.Rest);
-            await SearchAsync(server, limit);
+            await SearchAsync(server);
         }
 
         Add("CPU time of a put under full load", $"{puts.ServerMicroseconds[0]:0.0} µs");
         foreach ((string author, double nanoseconds) in RecordingCost.Measure(data))
-            Add($"recording a put of {author}", $"{nanoseconds:0} ns, {nanoseconds / 10 / puts.ServerMicroseconds[0]:0.0} %", "at most 2 %");
+            Add($"recording a put of {author}", $"{nanoseconds:0} ns, {nanoseconds / 10 / puts.ServerMicroseconds[0]:0.0} %");
         Directory.Delete(data, recursive: true);
-        return new Report(string.Join('\n', _rows.Select(static row => $"{row[0],-72}{row[1],16}  {row[2]}")), Report.Table(_rows));
+        return Report.Of(_rows);
     }
 
-    private async Task SearchAsync(BenchServer server, int limit)
+    private async Task SearchAsync(BenchServer server)
     {
         Add("changes in live history", $"{options.Changes:#,0}");
         Add("the member's memory before the searches", $"{server.AnonymousMebibytes:0} MiB");
         using CancellationTokenSource done = new();
         MemberGuard guard = new([server], double.MaxValue);
         Task guarding = guard.RunAsync(done.Token);
-        Add("`history --exact KEY`, whose only change is the oldest", $"{Seconds(server, RareKey, "--exact", RareKey):0.00} s", "at most 2 s");
+        Add("`history --exact KEY`, whose only change is the oldest", $"{Seconds(server, RareKey, "--exact", RareKey):0.00} s");
         Add("`history PREFIX` with only that key", $"{Seconds(server, RareKey, RarePrefix):0.00} s");
         Add("`history PREFIX` with all other changes", $"{Seconds(server, "key/0", "key/"):0.00} s");
         await done.CancelAsync();
         await guarding;
-        Add("the member's peak memory meanwhile", $"{guard.PeakMebibytes:0} MiB", limit > 0 ? $"at most {limit} MiB" : "");
+        Add("the member's peak memory meanwhile", $"{guard.PeakMebibytes:0} MiB");
     }
 
     /// <summary>The slowest of several runs. Each must list the expected key.</summary>
@@ -60,5 +60,5 @@ internal sealed class HistoryBench(BenchOptions options, ServerProgram tenet)
         return output.Contains(expected, StringComparison.Ordinal) ? Stopwatch.GetElapsedTime(began).TotalSeconds : throw new InvalidOperationException($"history does not list {expected}: {output}");
     });
 
-    private void Add(string what, FormattableString value, string wanted = "") => _rows.Add([what, value.ToString(CultureInfo.InvariantCulture), wanted]);
+    private void Add(string what, FormattableString value) => _rows.Add([what, value.ToString(CultureInfo.InvariantCulture)]);
 }

@@ -8,11 +8,14 @@ using Tenet.Bench.Latency;
 using Tenet.Bench.Overload;
 using Tenet.Bench.Pages;
 
-if (args is ["chart"])
+if (args is [Headline.Marker])
 {
-    RatioChart.Write();
+    Headline.Write();
     return 0;
 }
+
+if (args is ["all", .. var places])
+    return AllTables.Run(places);
 
 if (args is [CloudDevice.Verb, string disk])
 {
@@ -68,7 +71,7 @@ Task<Report> RunAsync(string group, ResultTable table) => group switch
     "failover" => new FailoverBench(options, wanted, table).RunAsync(),
     "latency" => new LatencyBench(options, wanted, table).RunAsync(),
     "kubernetes" => new KubernetesBench(options, wanted, table).RunAsync(),
-    "large" => LargeBench.RunAsync(options, etcd, tenet),
+    "large" => LargeBench.RunAsync(options, etcd, tenet, wanted),
     "fleet" => new FleetBench(options, wanted, table).RunAsync(),
     "rotation" => new RotationBench(options, tenet, table).RunAsync(),
     "audit" => new AuditBench(options, tenet, table).RunAsync(),

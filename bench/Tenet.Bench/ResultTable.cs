@@ -52,24 +52,19 @@ internal sealed class ResultTable(string[] servers)
     }
 
     /// <summary>A report with a row for each metric.</summary>
-    public Report ToReport()
+    public Report ToReport() => new(Render(), Report.Table([["", .. servers, "ratio"], .. _rows.Select(row => Row(row.Metric))]));
+
+    public string[] Row(string metric) => [metric, Value(servers[0], metric), Value(servers[1], metric), Ratio(metric)];
+
+    public string ColumnPerLoad(string[] loads) => Grid(Figures(loads), loads, (figure, load) => Comparison($"{load}: {figure}"));
+
+    public string RowPerLoad() => Grid(Loads, Figures(Loads), (load, figure) => Comparison($"{load}: {figure}"));
+
+    private static string Grid(string[] rows, string[] columns, Func<string, string, string> cell)
     {
-        string[] Row(string metric) => [metric, Value(servers[0], metric), Value(servers[1], metric), Ratio(metric)];
+        string[] Cells(string row) => [row, .. columns.Select(column => cell(row, column))];
 
-        return new Report(Render(), Report.Table([["", .. servers, "ratio"], .. _rows.Select(row => Row(row.Metric))]));
-    }
-
-    public string ColumnPerLoad(string[] loads) => Grid("", Figures(loads), loads, (figure, load) => Comparison($"{load}: {figure}"));
-
-    public string RowPerLoad() => Grid("", Loads, Figures(Loads), (load, figure) => Comparison($"{load}: {figure}"));
-
-    public string Ratios(string[] loads, string[] figures) => Grid($"{servers[1]} / {servers[0]}", figures, loads, (figure, load) => Ratio($"{load}: {figure}"));
-
-    private static string Grid(string corner, string[] rows, string[] columns, Func<string, string, string> cell)
-    {
-        string[] Row(string row) => [row, .. columns.Select(column => cell(row, column))];
-
-        return columns.Length == 0 ? "" : Report.Table([[corner, .. columns], .. rows.Select(Row)]);
+        return columns.Length == 0 ? "" : Report.Table([["", .. columns], .. rows.Select(Cells)]);
     }
 
     private string[] Figures(string[] loads) =>

@@ -8,7 +8,7 @@ namespace Tenet.Bench;
 
 /// <summary>
 /// What takes longer the larger a database is, while puts come in: a new member gets it, it is defragmented, and a member that was killed starts
-/// with it. For docs/operations/sizing.md.
+/// with it.
 /// </summary>
 internal sealed class SizeBench(BenchOptions options, ServerProgram program, ResultTable table)
 {

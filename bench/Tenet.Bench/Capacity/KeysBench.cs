@@ -24,7 +24,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
     private readonly string _root = DataDirectory.Fresh(options.Directory, "keys");
     private readonly string _leaderUrl = Ports.NextUrl();
     private readonly string _followerUrl = Ports.NextUrl();
-    private readonly List<string[]> _rows = [["", tenet.Name, "wanted"]];
+    private readonly List<string[]> _rows = [["", tenet.Name]];
 
     public async Task<Report> RunAsync()
     {
@@ -48,8 +48,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
         }
 
         Directory.Delete(_root, recursive: true);
-        string table = Report.Table(_rows);
-        return new Report(table, table);
+        return Report.Of(_rows);
     }
 
     private static async Task<StatusResponse> AwaitAppliedAsync(BenchServer member, ulong index)
@@ -123,7 +122,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
             rounds.Add(await round());
         double few = rounds.Average(static times => times[0]);
         double many = rounds.Average(static times => times[1]);
-        Note($"CPU time for an update {load}, 100,000 keys → all (ratio)", $"{few:#,0.0} µs → {many:#,0.0} µs ({many / few:0.00})", "at most 1.3");
+        Note($"CPU time for an update {load}, 100,000 keys → all (ratio)", $"{few:#,0.0} µs → {many:#,0.0} µs ({many / few:0.00})");
     }
 
     /// <summary>The follower is a learner, so the leader keeps its quorum without a third copy of the keys.</summary>
@@ -169,7 +168,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
         }
         finally
         {
-            Note($"{step}, peak memory", $"{guard.PeakMebibytes:#,0} MiB", $"at most {options.ManyKeysLimit} MiB");
+            Note($"{step}, peak memory", $"{guard.PeakMebibytes:#,0} MiB");
         }
     }
 
@@ -180,10 +179,10 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
         return new BenchServer(tenet, member, "--memory-limit", $"{options.ManyKeysLimit}MiB", BenchServer.LargeQuota);
     }
 
-    private void Note(string metric, FormattableString value, string wanted = "")
+    private void Note(string metric, FormattableString value)
     {
         string text = value.ToString(CultureInfo.InvariantCulture);
         Console.Error.WriteLine($"  {metric}: {text}");
-        _rows.Add([metric, text, wanted]);
+        _rows.Add([metric, text]);
     }
 }

@@ -4,12 +4,12 @@ using Tenet.Bench.Pages;
 namespace Tenet.Bench.Kubernetes;
 
 /// <summary>A figure of Tenet without and with one of its own features.</summary>
-internal sealed record FeatureCost(string Figure, string Unit, double Without, double With, double RatioMax)
+internal sealed record FeatureCost(string Figure, string Unit, double Without, double With)
 {
     private double Ratio => With / Without;
 
     public static string Table(IReadOnlyList<FeatureCost> costs) =>
-        costs.Count == 0 ? "" : Report.Table([["", "without", "with", "ratio", "wanted"], .. costs.Select(static cost => cost.Cells())]);
+        costs.Count == 0 ? "" : Report.Table([["", "without", "with", "ratio"], .. costs.Select(static cost => cost.Cells())]);
 
     private string[] Cells() =>
     [
@@ -17,6 +17,5 @@ internal sealed record FeatureCost(string Figure, string Unit, double Without, d
         string.Create(CultureInfo.InvariantCulture, $"{Without:#,0.#} {Unit}"),
         string.Create(CultureInfo.InvariantCulture, $"{With:#,0.#} {Unit}"),
         string.Create(CultureInfo.InvariantCulture, $"{Ratio:0.000}"),
-        string.Create(CultureInfo.InvariantCulture, $"≤ {RatioMax}, {(Ratio <= RatioMax ? "met" : "missed")}"),
     ];
 }

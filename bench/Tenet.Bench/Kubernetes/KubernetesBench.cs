@@ -34,10 +34,10 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
         string[] three = [.. table.Loads.Except(growth).Except(alone)];
         string tables = table.ColumnPerLoad(three) + table.ColumnPerLoad(alone) + table.ColumnPerLoad(growth);
         string own = await MeasureOwnFeaturesAsync();
-        return table.Loads is [] ? new Report(own, own) : new Report($"{table.Render()}\n{own}", tables, table.Ratios(three, [CpuTime, Memory, Written, Throughput]));
+        return new Report(table.Loads is [] ? own : $"{table.Render()}\n{own}", tables + own);
     }
 
-    /// <summary>Compares Tenet with itself. The manual has this table from a run of its own.</summary>
+    /// <summary>Compares Tenet with itself.</summary>
     private async Task<string> MeasureOwnFeaturesAsync()
     {
         if (!options.WantsMembers(3) || programs.FirstOrDefault(static program => program.Name == ServerProgram.TenetName) is not { } tenet)

@@ -36,7 +36,7 @@ internal sealed class QuotaBench(BenchOptions options, ServerProgram tenet)
             (without, with) = (without + costs[1 - limited], with + costs[limited]);
         }
 
-        return new("1,000 quotas: CPU time for an update", "µs", without / Rounds, with / Rounds, RatioMax: 1.03);
+        return new("1,000 quotas: CPU time for an update", "µs", without / Rounds, with / Rounds);
     }
 
     private async Task<double[]> MeasureAsync(int limited)

@@ -48,8 +48,8 @@ internal sealed class UpkeepBench(BenchOptions options, ServerProgram tenet)
             static now => now.Defragmented >= Members);
         return
         [
-            new("upkeep compacts: update, 99th percentile", "ms", Percentile99(without), Percentile99(compacting), RatioMax: 2),
-            new("upkeep defragments: update, 99th percentile", "ms", Percentile99(without), Percentile99(defragmenting), RatioMax: 2),
+            new("upkeep compacts: update, 99th percentile", "ms", Percentile99(without), Percentile99(compacting)),
+            new("upkeep defragments: update, 99th percentile", "ms", Percentile99(without), Percentile99(defragmenting)),
         ];
     }
 

@@ -8,7 +8,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Bench.Large;
 
 /// <summary>A compaction of keys that were stored in random order and deleted in one call.</summary>
-internal sealed class DeletionPart(BenchOptions options, MarkTable table)
+internal sealed class DeletionPart(BenchOptions options, FloorTable table)
 {
     private const int ValueBytes = 500;
     private const string Removed = "etcd_debugging_mvcc_db_compaction_keys_total ";
@@ -29,7 +29,7 @@ internal sealed class DeletionPart(BenchOptions options, MarkTable table)
         TimeSpan took = Stopwatch.GetElapsedTime(began);
         await Turns.SettleAsync(server);
         string name = $"compaction of {ResultTable.Show(_keys, "deleted keys")}";
-        table.Add(program.Name, new($"{name}: CPU time", "s", Mark.OfEarlier(0.4)), (server.ProcessorTime - before).TotalSeconds);
+        table.Add(program.Name, new($"{name}: CPU time", "s"), (server.ProcessorTime - before).TotalSeconds);
         table.Add(program.Name, new($"{name}: time", "s"), took.TotalSeconds);
         await CheckAsync(server);
     });

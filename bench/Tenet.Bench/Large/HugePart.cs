@@ -8,14 +8,14 @@ namespace Tenet.Bench.Large;
 /// One member with many times more data than memory, half of it history, beside one with a tenth of that. The limit is the member's flag, which does not
 /// cover the page cache.
 /// </summary>
-internal sealed class HugePart(BenchOptions options, ServerProgram tenet, MarkTable table)
+internal sealed class HugePart(BenchOptions options, ServerProgram tenet, FloorTable table)
 {
     public async Task RunAsync()
     {
         int megabytes = options.Size("megabytes", 30_000, quick: 1_000);
         double small = await MeasureAsync(megabytes / 10);
         double large = await MeasureAsync(megabytes);
-        table.Add(tenet.Name, new($"{Name(megabytes)}: CPU time for an update ÷ that with a tenth", "", new Mark(1.3)), large / small);
+        table.Add(tenet.Name, new($"{Name(megabytes)}: CPU time for an update ÷ that with a tenth", ""), large / small);
     }
 
     private static string Name(int megabytes) => $"{ResultTable.Show(megabytes / 1000.0, "GB")} of objects";
@@ -41,7 +41,7 @@ internal sealed class HugePart(BenchOptions options, ServerProgram tenet, MarkTa
         cluster.Restart(0);
         await TimeAsync("start after `kill -9`", () => StoredPods.AwaitAppliedAsync(cluster, 0, index));
         await TimeAsync("list of a quarter", () => pods.CheckAsync(cluster, 0));
-        table.Add(tenet.Name, new($"{name}: peak memory", "MiB", new Mark(options.ManyKeysLimit)), guard.PeakMebibytes);
+        table.Add(tenet.Name, new($"{name}: peak memory", "MiB"), guard.PeakMebibytes);
         return await updating;
 
         async Task TimeAsync(string step, Func<Task> work)

@@ -5,7 +5,7 @@ using Tenet.Bench.Cluster;
 namespace Tenet.Bench.Large;
 
 /// <summary>A compaction and then a defragmentation of a member that has no other load. Half of its records are history.</summary>
-internal sealed class IdleUpkeepPart(BenchOptions options, MarkTable table)
+internal sealed class IdleUpkeepPart(BenchOptions options, FloorTable table)
 {
     private const int ValueBytes = 2_000;
 

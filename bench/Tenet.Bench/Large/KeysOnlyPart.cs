@@ -6,7 +6,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Bench.Large;
 
 /// <summary>A list of all keys without their values, among small values and among large ones.</summary>
-internal sealed class KeysOnlyPart(BenchOptions options, MarkTable table)
+internal sealed class KeysOnlyPart(BenchOptions options, FloorTable table)
 {
     private const int Keys = 10_000;
     private const int Lists = 100;

@@ -1,7 +1,7 @@
 namespace Tenet.Bench.Large;
 
 /// <summary>Calls with small answers, among many keys and among a tenth of them. Their cost should not depend on that.</summary>
-internal sealed class QuestionPart(BenchOptions options, Turns turns, MarkTable table)
+internal sealed class QuestionPart(BenchOptions options, Turns turns, FloorTable table)
 {
     private readonly int _keys = options.Size("keys", 1_000_000, quick: 100_000);
 
@@ -22,7 +22,7 @@ internal sealed class QuestionPart(BenchOptions options, Turns turns, MarkTable 
             CallCost few = await CallSeries.MeasureAsync(pair.Few.Server, null, call(pair.Few), options.Scale.Measured / 8);
             CallCost many = await CallSeries.MeasureAsync(pair.Many.Server, null, call(pair.Many), options.Scale.Measured / 8);
             table.Add(program.Name, new($"{name}: CPU time among {ResultTable.Show(_keys, "keys")}", "ms"), many.CpuTime.TotalMilliseconds);
-            table.Add(program.Name, new($"{name}: ÷ that among {ResultTable.Show(_keys / 10, "")}", "", new Mark(1.5)), many.CpuTime / few.CpuTime);
+            table.Add(program.Name, new($"{name}: ÷ that among {ResultTable.Show(_keys / 10, "")}", ""), many.CpuTime / few.CpuTime);
         }
     }
 

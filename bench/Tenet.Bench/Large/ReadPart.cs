@@ -8,7 +8,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Bench.Large;
 
 /// <summary>Lists and a large get, from the database file of one member.</summary>
-internal sealed class ReadPart(BenchOptions options, Turns turns, MarkTable table)
+internal sealed class ReadPart(BenchOptions options, Turns turns, FloorTable table)
 {
     private static readonly ByteString LargeKey = ByteString.CopyFromUtf8("/large");
     private static readonly ByteString LargeValue = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(1_000_000));
@@ -18,7 +18,7 @@ internal sealed class ReadPart(BenchOptions options, Turns turns, MarkTable tabl
     public Task RunAsync() => Wanted().Any() ? turns.RepeatAsync(_pods.StartAsync, FillAsync, MeasureAsync, MeasureFloorsAsync) : Task.CompletedTask;
 
     private static bool HasStreams(ServerProgram program) =>
-        LargeBench.IsTenet(program) || Version.Parse(program.Server.VersionField("etcd Version").Split('-')[0]) >= new Version(3, 7);
+        program.Name == ServerProgram.TenetName || Version.Parse(program.Server.VersionField("etcd Version").Split('-')[0]) >= new Version(3, 7);
 
     private static void Get(GrpcConnection connection, Action done) => connection.Call(new RangeRequest { Key = LargeKey }, response =>
     {
@@ -59,12 +59,12 @@ internal sealed class ReadPart(BenchOptions options, Turns turns, MarkTable tabl
     private async Task MeasureFloorsAsync()
     {
         foreach (Read read in Wanted())
-            Note(MarkTable.Floor, read, await ReadFloor.MeasureAsync(read.Bytes, read.PageBytes));
+            Note(FloorTable.Floor, read, await ReadFloor.MeasureAsync(read.Bytes, read.PageBytes));
     }
 
     private void Note(string column, Read read, CallCost cost)
     {
-        table.Add(column, new($"{read.Name}: CPU time", "ms", Mark.OfEarlier(0.6)) { IsHeadline = read.Part == "list" }, cost.CpuTime.TotalMilliseconds);
+        table.Add(column, new($"{read.Name}: CPU time", "ms"), cost.CpuTime.TotalMilliseconds);
         table.Add(column, new($"{read.Name}: rate", "MB/s"), read.Bytes / cost.Time.TotalMicroseconds);
     }
 

@@ -3,7 +3,7 @@ using Tenet.Bench.Capacity;
 namespace Tenet.Bench.Large;
 
 /// <summary>A start with millions of keys in the page cache. Tenet stores them once and is killed, and each start gets a copy of what it left.</summary>
-internal sealed class StartPart(BenchOptions options, Turns turns, MarkTable table)
+internal sealed class StartPart(BenchOptions options, Turns turns, FloorTable table)
 {
     private readonly ObjectSet _objects = new(options.ManyKeys, Requests.ValueBytes);
     private readonly string _original = Path.Combine(options.Directory, $"large-start-{options.ManyKeys}");
@@ -35,7 +35,7 @@ internal sealed class StartPart(BenchOptions options, Turns turns, MarkTable tab
         {
             TimeSpan took = await server.WaitHealthyAsync();
             string name = $"start with {ResultTable.Show(_objects.Count, "keys")}";
-            table.Add(program.Name, new($"{name}: time", "s", Mark.OfEarlier(0.3)), took.TotalSeconds);
+            table.Add(program.Name, new($"{name}: time", "s"), took.TotalSeconds);
             table.Add(program.Name, new($"{name}: CPU time", "s"), server.ProcessorTime.TotalSeconds);
             table.Add(program.Name, new($"{name}: memory afterwards", "MiB"), server.AnonymousMebibytes);
             await _objects.CheckAsync(server.Port, versions: false);
@@ -46,7 +46,7 @@ internal sealed class StartPart(BenchOptions options, Turns turns, MarkTable tab
 
     private BenchServer Start(ServerProgram program, string directory)
     {
-        string[] limit = LargeBench.IsTenet(program) ? [$"--memory-limit={options.ManyKeysLimit}MiB"] : [];
+        string[] limit = program.Name == ServerProgram.TenetName ? [$"--memory-limit={options.ManyKeysLimit}MiB"] : [];
         return new BenchServer(program, MemberArguments.OnFreePorts(directory), [BenchServer.LargeQuota, .. limit]);
     }
 }

@@ -8,10 +8,8 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Bench.Large;
 
 /// <summary>The whole database goes into a snapshot file, and to a new member. Both times include the start of the program that receives it.</summary>
-internal sealed class TransferPart(BenchOptions options, Turns turns, MarkTable table)
+internal sealed class TransferPart(BenchOptions options, Turns turns, FloorTable table)
 {
-    private static readonly Mark NearFloor = new(0.7, MarkTable.Floor, IsMinimum: true);
-
     private readonly StoredPods _pods = new(options, options.Size("objects", 60_000, quick: 20_000));
 
     private bool WantsSnapshot => options.WantsScenario("snapshot");
@@ -77,14 +75,15 @@ internal sealed class TransferPart(BenchOptions options, Turns turns, MarkTable 
     {
         long bytes = (long)_pods.Shape.Objects * _pods.Shape.ValueBytes;
         if (WantsSnapshot)
-            Note(MarkTable.Floor, Snapshot, await TransferFloor.MeasureAsync(bytes, hasDigest: true, options.Directory), bytes);
+            Note(FloorTable.Floor, Snapshot, await TransferFloor.MeasureAsync(bytes, hasDigest: true, options.Directory), bytes);
         if (WantsJoin)
-            Note(MarkTable.Floor, Join, await TransferFloor.MeasureAsync(bytes, hasDigest: false, options.Directory), bytes);
+            Note(FloorTable.Floor, Join, await TransferFloor.MeasureAsync(bytes, hasDigest: false, options.Directory), bytes);
     }
 
     private void Note(string column, string transfer, CallCost cost, long bytes)
     {
-        table.Add(column, new($"{transfer}: rate", "MB/s", transfer == Snapshot ? [NearFloor] : []), bytes / cost.Time.TotalMicroseconds);
+        table.Add(column, new($"{transfer}: time", "s"), cost.Time.TotalSeconds);
+        table.Add(column, new($"{transfer}: rate", "MB/s"), bytes / cost.Time.TotalMicroseconds);
         table.Add(column, new($"{transfer}: the sender's CPU time", "ms/MB"), cost.CpuTime.TotalNanoseconds / bytes);
     }
 }

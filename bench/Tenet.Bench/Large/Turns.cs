@@ -24,7 +24,7 @@ internal sealed class Turns(BenchOptions options, IReadOnlyList<ServerProgram> p
         {
             foreach (ServerProgram program in programs)
                 await measure(program);
-            if (floor is not null && options.WantsServer(MarkTable.Floor))
+            if (floor is not null && options.WantsServer(FloorTable.Floor))
                 await floor();
         }
     }

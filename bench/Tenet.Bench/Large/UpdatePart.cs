@@ -6,11 +6,11 @@ using Tenet.Bench.Overload;
 namespace Tenet.Bench.Large;
 
 /// <summary>The updates of an API server. Each member has one watcher of each object, which also gets the previous value.</summary>
-internal sealed class UpdatePart(BenchOptions options, Turns turns, MarkTable table)
+internal sealed class UpdatePart(BenchOptions options, Turns turns, FloorTable table)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1.5);
     private static readonly LoadShape Paced = LargeBench.Pods with { Rate = 200, ValueBytes = 2_000, WatchesPerKind = 3 };
-    private static readonly Figure PacedTime = new("update of 2 KB at 200/s, three members: CPU time", "µs", Mark.OfEarlier(0.8), new(1.5, MarkTable.Floor));
+    private static readonly Figure PacedTime = new("update of 2 KB at 200/s, three members: CPU time", "µs");
     private static readonly Figure PacedSleeps = new("update of 2 KB at 200/s, three members: thread sleeps", "");
 
     public async Task RunAsync()
@@ -24,7 +24,7 @@ internal sealed class UpdatePart(BenchOptions options, Turns turns, MarkTable ta
 
     private static string Name(int members, string figure) => $"update of 15 KB, {(members == 1 ? "one member" : "three members")}: {figure}";
 
-    private static Figure CpuTime(int members) => new(Name(members, "CPU time"), "µs", Mark.OfEarlier(0.65)) { IsHeadline = members == 3 };
+    private static Figure CpuTime(int members) => new(Name(members, "CPU time"), "µs");
 
     /// <summary>Pauses and compactions alternate. Each compaction leaves the history of the pause before it.</summary>
     private static async Task<(Tally Without, Tally During)> AlternateAsync(ApiServer load, OperatorCalls calls, TimeSpan time)
@@ -43,7 +43,7 @@ internal sealed class UpdatePart(BenchOptions options, Turns turns, MarkTable ta
     private async Task MeasureFloorAsync(Figure figure, int members, LoadShape shape)
     {
         using UpdateFloor floor = new(members, shape, options.Directory);
-        table.Add(MarkTable.Floor, figure, (await floor.MeasureAsync()).TotalMicroseconds);
+        table.Add(FloorTable.Floor, figure, (await floor.MeasureAsync()).TotalMicroseconds);
     }
 
     private async Task MeasureAsync(ServerProgram program, int members)
@@ -65,9 +65,9 @@ internal sealed class UpdatePart(BenchOptions options, Turns turns, MarkTable ta
 
         long updates = without.Updates + during.Updates;
         table.Add(program.Name, CpuTime(members), (after.CpuTime - before.CpuTime).TotalMicroseconds / updates);
-        table.Add(program.Name, new(Name(members, "peak memory"), "MiB", Mark.OfEarlier(0.6)) { IsHeadline = members == 3 }, guard.PeakMebibytes);
-        table.Add(program.Name, new(Name(members, "rate between compactions"), "/s") { IsHeadline = members == 3 }, without.Rate);
-        table.Add(program.Name, new(Name(members, "share of that rate during one"), "", new Mark(0.9, IsMinimum: true)), during.Rate / without.Rate);
+        table.Add(program.Name, new(Name(members, "peak memory"), "MiB"), guard.PeakMebibytes);
+        table.Add(program.Name, new(Name(members, "rate between compactions"), "/s"), without.Rate);
+        table.Add(program.Name, new(Name(members, "share of that rate during one"), ""), during.Rate / without.Rate);
         int driver = (int)((after.DriverTime - before.DriverTime).TotalMicroseconds / updates);
         Console.Error.WriteLine($"    compactions ran for {(int)during.Time.TotalMilliseconds} ms; the driver took {driver} µs for an update");
     }

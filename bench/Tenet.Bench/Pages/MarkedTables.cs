@@ -5,14 +5,14 @@ namespace Tenet.Bench.Pages;
 /// <summary>The tables of a page that benchmarks write. Each stands between two markers, and the first marker has the command that writes it.</summary>
 internal static partial class MarkedTables
 {
-    /// <summary>The page that gets a report's summary instead of its tables.</summary>
-    public const string Readme = "README.md";
+    /// <summary>The page that has the tables of all benchmarks.</summary>
+    public const string Page = "docs/reference/benchmarks.md";
 
-    public const string End = "<!-- /bench -->";
-
-    public static IReadOnlyList<string> Pages { get; } = ["docs/performance.md", "docs/operations/sizing.md", Readme];
+    private const string End = "<!-- /bench -->";
 
     public static string[] Commands(string page) => [.. Begin().Matches(page).Select(static marker => marker.Groups[1].Value)];
+
+    public static string TextOf(string page, string command) => page.Split($"<!-- bench: {command} -->")[1].Split(End)[0];
 
     /// <summary>Returns the page with new text for the table of exactly this command, or null if it has no such table.</summary>
     public static string? Replace(string page, string command, string text)

@@ -9,12 +9,12 @@ internal sealed class PageWriter(string command, string caption)
     /// <summary>Returns null, and says why, if this run may not change the manual. Call it before the run, so that nobody waits in vain.</summary>
     public static PageWriter? For(string group, BenchOptions options, ServerProgram etcd, ServerProgram tenet)
     {
-        if (!Path.Exists(".git") || !MarkedTables.Pages.All(File.Exists))
+        if (!Path.Exists(".git") || !File.Exists(MarkedTables.Page))
             return Refuse("it was not started at the root of a checkout");
         string command = options.Command(group);
-        string[] known = [.. MarkedTables.Pages.SelectMany(static page => MarkedTables.Commands(File.ReadAllText(page))).Where(each => each.Split(' ')[0] == group)];
+        string[] known = [.. MarkedTables.Commands(File.ReadAllText(MarkedTables.Page)).Where(each => each.Split(' ')[0] == group)];
         if (!known.Contains(command))
-            return Refuse($"its options differ from those of the tables: {string.Join("; ", known.Distinct())}");
+            return Refuse(known is [] ? "the manual has no table of this benchmark" : $"its options differ from those of the tables: {string.Join("; ", known)}");
         Executable[] programs = [tenet.Server, tenet.Client, tenet.Utility];
         if (programs.FirstOrDefault(static program => !program.Exists || program.IsManaged) is { } wrong)
             return Refuse($"{wrong.Path} is not a native program; run ./dev publish");
@@ -32,16 +32,11 @@ internal sealed class PageWriter(string command, string caption)
 
     public void Write(Report report)
     {
-        foreach (string page in MarkedTables.Pages)
-        {
-            string tables = page == MarkedTables.Readme ? report.Summary ?? report.Tables : report.Tables;
-            if (MarkedTables.Replace(File.ReadAllText(page), command, tables + caption) is not { } text)
-                continue;
-            File.WriteAllText(page, text);
-            Console.Error.WriteLine($"bench: wrote the table of \"{command}\" into {page}");
-        }
-
-        RatioChart.Write();
+        if (MarkedTables.Replace(File.ReadAllText(MarkedTables.Page), command, report.Tables + caption) is not { } text)
+            return;
+        File.WriteAllText(MarkedTables.Page, text);
+        Console.Error.WriteLine($"bench: wrote the table of \"{command}\" into {MarkedTables.Page}");
+        Headline.Write();
     }
 
     private static PageWriter? Refuse(string reason)

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace Tenet.Interop.Tests.Shipped;
 
-/// <summary>The native programs are as large as docs/performance.md says.</summary>
+/// <summary>The native programs are as large as the benchmarks say.</summary>
 public sealed class ProgramSizeTests
 {
-    private const string Page = "docs/performance.md";
+    private const string Page = "docs/reference/benchmarks.md";
     private const double Tolerance = 0.04;
 
     private static string? Programs => Environment.GetEnvironmentVariable("TENET_PROGRAMS");

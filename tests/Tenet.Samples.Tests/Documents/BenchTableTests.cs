@@ -18,7 +18,7 @@ public sealed class BenchTableTests
         after
         """;
 
-    public static TheoryData<string> Pages => [.. MarkedTables.Pages];
+    private static string Tables => Document.Text(MarkedTables.Page);
 
     [Theory]
     [InlineData("single", "first")]
@@ -39,48 +39,63 @@ public sealed class BenchTableTests
     public void A_table_without_an_end_does_not_swallow_the_next_one() =>
         Assert.Throws<InvalidDataException>(static () => Write($"<!-- bench: restart -->\n{Page}", "restart"));
 
-    [Theory]
-    [MemberData(nameof(Pages))]
-    public void The_command_in_each_marker_writes_its_table(string page)
+    [Fact]
+    public void The_command_in_each_marker_writes_its_table()
     {
-        string text = Document.Text(page);
-        string[] commands = MarkedTables.Commands(text);
+        string[] commands = MarkedTables.Commands(Tables);
 
         Assert.NotEmpty(commands);
         Assert.Distinct(commands);
-        Assert.All(commands, command => Assert.NotNull(Write(text, command)));
+        Assert.All(commands, static command => Assert.NotNull(Write(Tables, command)));
     }
 
     [Fact]
-    public void The_performance_page_has_no_table_outside_the_markers()
+    public void The_page_has_no_table_outside_the_markers()
     {
-        string text = Document.Text("docs/performance.md");
-
-        string rest = MarkedTables.Commands(text).Aggregate(text, static (page, command) => Write(page, command)!);
+        string rest = MarkedTables.Commands(Tables).Aggregate(Tables, static (page, command) => Write(page, command)!);
 
         Assert.DoesNotContain("\n|", rest, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_chart_shows_the_figures_of_the_tables()
-    {
-        string page = Document.Text(RatioChart.Page);
+    public void No_other_page_has_a_table_of_its_own() => Assert.Equal(
+        [(Headline.Readme, Headline.Marker), (Headline.Page, Headline.Marker)],
+        Document.All.Where(static page => page != MarkedTables.Page).SelectMany(static page => MarkedTables.Commands(Document.Text(page)).Select(command => (page, command))));
 
-        Assert.True(RatioChart.Draw(page) == Document.Text(RatioChart.Image), "the chart is out of date: run ./dev bench chart");
+    [Fact]
+    public void No_table_has_a_mark_or_another_commit() => Assert.DoesNotMatch(@"(?m)^\|.*(\bwanted \||\b(met|missed) \||[ |][0-9a-f]{8} \|)", Tables);
+
+    [Fact]
+    public void The_chart_and_the_headlines_show_the_figures_of_the_tables()
+    {
+        const string Remedy = "is out of date: run ./dev bench chart";
+        Headline headline = new(Tables);
+
+        Assert.True(RatioChart.Draw(headline.Costs) == Document.Text(RatioChart.Image), $"the chart {Remedy}");
+        Assert.All([Headline.Page, Headline.Readme], page => Assert.True(headline.Into(page, Document.Text(page)) == Document.Text(page), $"{page} {Remedy}"));
     }
 
     [Theory]
-    [InlineData("| idle, memory | 10 MiB | 12.3 MiB | 1.23 |", "memory of an idle member", "1.23")]
-    [InlineData("| a new member gets 60,000 objects: rate | 1,000 MB/s | 2,000 MB/s | 1 MB/s |", "time until a new member has the data", "0.50")]
-    [InlineData("| memory of the largest member | 100 MiB → 45 MiB (0.45) | 1 → 1 (1.00) |", "memory at 200 updates a second", "0.45")]
-    public void A_new_figure_changes_its_bar(string row, string label, string ratio)
+    [InlineData("| idle, memory | 10 MiB | 12.3 MiB | 1.23 |", "memory of an idle member", "10 MiB | 12.3 MiB", "1.23")]
+    [InlineData("| memory of the largest member | 1,000 MiB → 450 MiB (0.45) | 1 → 1 (1.00) |", "memory at 200 updates a second", "1,000 MiB | 450 MiB", "0.45")]
+    public void A_new_figure_changes_its_bar_and_its_row(string row, string label, string values, string ratio)
     {
         string name = row[..(row.IndexOf('|', 1) + 1)];
-        string page = string.Join('\n', Document.Text(RatioChart.Page).Split('\n').Select(line => line.StartsWith(name, StringComparison.Ordinal) ? row : line));
 
-        string bar = RatioChart.Draw(page).Split($">{label}</text>")[1].Split("</text>")[0];
+        Headline headline = new(string.Join('\n', Tables.Split('\n').Select(line => line.StartsWith(name, StringComparison.Ordinal) ? row : line)));
 
-        Assert.EndsWith($">{ratio}", bar, StringComparison.Ordinal);
+        Assert.EndsWith($">{ratio}", RatioChart.Draw(headline.Costs).Split($">{label}</text>")[1].Split("</text>")[0], StringComparison.Ordinal);
+        Assert.Contains($"| {label} | {values} | {ratio} |", headline.Into(Headline.Readme, Document.Text(Headline.Readme)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_headline_names_the_commit_of_a_table_that_was_run_alone()
+    {
+        string footprint = MarkedTables.TextOf(Tables, "footprint");
+
+        Headline headline = new(Tables.Replace(footprint, footprint.Replace("at commit ", "at commit abc", StringComparison.Ordinal), StringComparison.Ordinal));
+
+        Assert.Contains("; and at commit abc", headline.Into(Headline.Readme, Document.Text(Headline.Readme)), StringComparison.Ordinal);
     }
 
     private static string? Write(string page, string arguments)
