@@ -31,5 +31,7 @@ cp -r artifacts/bin/Tenet.Soak/release "$scratch/soak"
 results=$PWD/artifacts/soak/$seed
 rm -rf "$results"
 mkdir -p "$results"
-# The namespaces take all processes, links and mounts with them.
-unshare --net --mount --pid --kill-child --mount-proc dotnet "$scratch/soak/Tenet.Soak.dll" "$minutes" "$seed" "$scratch" "$results"
+# The namespaces take all processes, links and mounts with them, and also the names of the machines' namespaces.
+mkdir -p /run/netns
+TMPDIR=$scratch unshare --net --mount --pid --kill-child --mount-proc sh -ec 'mount -t tmpfs none /run/netns; exec "$@"' sh \
+  dotnet "$scratch/soak/Tenet.Soak.dll" "$minutes" "$seed" "$scratch" "$results"

@@ -10,11 +10,10 @@ trap 'rm -rf "$scratch"' EXIT
 export stories scratch PATH=$programs/tenet:$programs/tenetctl:$programs:$PATH
 [[ $(command -v tenet) == "$programs"/* ]] || { echo "there is no tenet in $programs" >&2; exit 2; }
 
-# The namespaces take all processes and mounts with them.
 run_story() {
   local log=${TENET_CLUSTER_LOGS:-$scratch}/$1
   mkdir -p "$log" "$scratch/$1"
-  if timeout 900 unshare --net --mount --pid --kill-child --mount-proc /usr/bin/python3 -Bu "$stories" run "$1" "$scratch/$1" "$log" >"$log/story.log" 2>&1; then
+  if PYTHON=/usr/bin/python3 "${stories%/*}/../machines/isolate.sh" 900 "$stories" run "$1" "$scratch/$1" "$log" >"$log/story.log" 2>&1; then
     echo "passed: $1 ($SECONDS s)"
   else
     printf 'FAILED: %s\n%s\n' "$1" "$(<"$log/story.log")"

@@ -4,12 +4,11 @@ set -euo pipefail
 stories=$(dirname "$0")/stories.py
 LAB_ROOT=$(mktemp -d)
 trap 'rmdir "$LAB_ROOT"' EXIT
-export LAB_ROOT stories
+export LAB_ROOT stories PYTHONPATH=${stories%/*}/../machines
 
-# The namespaces take all processes, mounts and firewall rules with them.
 run_story() {
   local output
-  if output=$(timeout 240 unshare --net --mount --pid --fork --mount-proc python3 -Bu "$stories" "$1" 2>&1); then
+  if output=$("$PYTHONPATH/isolate.sh" 240 "$stories" "$1" 2>&1); then
     echo "passed: $1 ($SECONDS s)"
   else
     printf 'FAILED: %s\n%s\n' "$1" "$output"

@@ -7,7 +7,8 @@ import socket
 import sys
 import time
 
-from lab import ETCD, ROOT, Lab, attempt, b64, now, sh, spawn, throughout, until
+from host import ROOT, attempt, b64, now, sh, spawn, throughout, until
+from lab import ETCD, Lab
 
 STORIES = {}
 

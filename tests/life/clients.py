@@ -8,8 +8,8 @@ import ssl
 import threading
 import time
 
+from host import Failed, attempt, b64, now, spawn
 from hosts import CLIENT_PORT, PEER_PORT, eventually
-from lab import Failed, attempt, b64, now, spawn
 
 
 class Refused(Failed):

@@ -1,6 +1,5 @@
 """Machines made of namespaces, on switches. All see their own disk at one path, so a copy of a disk boots on another machine."""
 import contextlib
-import ctypes
 import datetime
 import hashlib
 import itertools
@@ -8,18 +7,15 @@ import os
 import pathlib
 import shutil
 import signal
-import socket
 import subprocess
-import time
 
-from lab import PROGRAMS, ROOT, Failed, now, sh
+from host import PROGRAMS, ROOT, Failed, Host, sh, until
 
 DISK, SHARE = f"{ROOT}/disk", f"{ROOT}/share"
 CLIENT_PORT, PEER_PORT = 2379, 2380
 WAIT_SECONDS = 120
 # The default timeouts are too short for a busy host.
 VARIABLES = {"TENET_DIR": f"{DISK}/tenet", "HOME": DISK, "ETCDCTL_DIAL_TIMEOUT": "20s", "ETCDCTL_COMMAND_TIMEOUT": "30s"}
-LIBC = ctypes.CDLL(None)
 
 
 def stamp():
@@ -38,21 +34,11 @@ def tree(directory):
 
 def eventually(what, test, seconds=WAIT_SECONDS):
     """Returns the first true result. The pauses grow, because many tests start a program."""
-    end, pause = now() + seconds, 0.05
-    while True:
-        try:
-            if result := test():
-                return result
-            last = ""
-        except Failed as problem:
-            last = f"\n{problem}"
-        assert now() < end, f"not within {seconds} s: {what}{last}"
-        time.sleep(pause := min(1, pause * 1.3))
+    return until(what, test, seconds, pause_max=1)
 
 
 class Network:
     def __init__(self, logs, ipv6):
-        assert os.getpid() == 1, "start this through run.sh"
         self.logs, self.ipv6, self.programs = logs, ipv6, PROGRAMS
         self.names, self.numbers, self.switches = itertools.count(1), itertools.count(1), itertools.count()
         self.file_server = pathlib.Path(ROOT, "file-server")
@@ -71,27 +57,17 @@ class Network:
             machine.plug(island, has_share)
 
 
-class Machine:
+class Machine(Host):
     def __init__(self, network, number=None):
-        self.network, self.name, self.programs = network, f"n{next(network.names)}", network.programs
+        super().__init__(f"n{next(network.names)}", namespaces=("--net", "--mount", "--uts"))
+        self.network, self.programs = network, network.programs
         self.disk, self.log = pathlib.Path(ROOT, self.name), network.logs / f"{self.name}.log"
-        self.pki, self.process, self.started_at, self.has_share = self.disk / "tenet/pki", None, 0, False
+        self.pki, self.started_at, self.has_share = self.disk / "tenet/pki", 0, False
         self.is_set_as_standby, self.token = False, None
         self.disk.mkdir()
-        self.holder = subprocess.Popen(["unshare", "--net", "--mount", "--uts", "sh", "-ec", f"""
-            hostname {self}; mount --bind {self.disk} {DISK}
-            ip link set lo up; ip link add name eth0 up type veth peer name {self} netns 1
-            echo up; exec sleep infinity"""], stdout=subprocess.PIPE)
-        assert self.holder.stdout.readline(), f"{self} does not boot"
-        self.enter = ["nsenter", f"--target={self.holder.pid}", "--net", "--mount", "--uts"]
+        self.sh(f"hostname {self}; mount --bind {self.disk} {DISK}")
         self.renumber(number)
         self.plug()
-
-    def __repr__(self):
-        return self.name
-
-    def sh(self, script):
-        subprocess.run([*self.enter, "sh", "-ec", script], check=True)
 
     def renumber(self, number=None):
         """The MAC address follows, so no neighbour has a stale one."""
@@ -114,20 +90,8 @@ class Machine:
         shutil.rmtree(self.disk)
 
     def copy_disk_of(self, other):
-        if other.runs:
-            other.process.send_signal(signal.SIGSTOP)
-            os.waitpid(other.process.pid, os.WUNTRACED)
-        sh(f"cp -a {other.disk}/. {self.disk}")
-        other.process.send_signal(signal.SIGCONT)
-
-    def connect(self, port):
-        """A client beside this machine, which reaches it on any switch. Only this thread changes its namespace."""
-        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.holder.pid}/ns/net") as other:
-            assert LIBC.setns(other.fileno(), 0) == 0
-            try:
-                return socket.create_connection((self.ip, port), timeout=10)
-            finally:
-                assert LIBC.setns(own.fileno(), 0) == 0
+        with other.paused() if other.runs else contextlib.nullcontext():
+            sh(f"cp -a {other.disk}/. {self.disk}")
 
     def _spawn(self, program, arguments, output):
         path = shutil.which(program, path=f"{self.programs}/{program}:{self.programs}")
@@ -171,12 +135,7 @@ class Machine:
     def end(self, how=signal.SIGTERM):
         if self.runs:
             self._record(f"{self} gets {how.name}")
-            self.process.send_signal(how)
-            self.process.wait(WAIT_SECONDS)
-
-    @property
-    def runs(self):
-        return self.process is not None and self.process.poll() is None
+            super().end(how, WAIT_SECONDS)
 
     @property
     def output(self):

@@ -8,8 +8,8 @@ import signal
 import time
 
 from clients import Application, Connection, Files
+from host import Failed
 from hosts import CLIENT_PORT, DISK, PEER_PORT, SHARE, WAIT_SECONDS, eventually
-from lab import Failed
 
 AUDIT_LOG = "audit.log"
 

@@ -8,8 +8,8 @@ import signal
 import time
 
 from clients import Application, Files
+from host import PROGRAMS, ROOT, Failed, attempt, throughout
 from hosts import CLIENT_PORT, DISK, PEER_PORT, Machine, eventually, say, tree
-from lab import PROGRAMS, ROOT, Failed, attempt, throughout
 from model import AUDIT_LOG, Fork
 
 OPERATIONS = []

@@ -23,15 +23,14 @@ done
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 logs=$(realpath -m "${TENET_CLUSTER_LOGS:-$(mktemp -d)}")
-export here scratch logs TENET_PROGRAMS LIFE_RELEASED LIFE_WITH_VERDICTS LIFE_STEPS=${LIFE_STEPS:-15} PYTHONPATH=$here/../gray
+export here scratch logs TENET_PROGRAMS LIFE_RELEASED LIFE_WITH_VERDICTS LIFE_STEPS=${LIFE_STEPS:-15}
 
-# The namespaces take all processes, links and mounts with them.
 run_life() {
   local log=$logs/life-$1 code=0
   export LAB_ROOT=$scratch/$1
   rm -rf "$log"
   mkdir -p "$log" "$LAB_ROOT"
-  timeout --foreground -s KILL $((600 + 60 * LIFE_STEPS)) unshare --net --mount --pid --kill-child --mount-proc python3 -Bu "$here/life.py" "$1" "$log" >"$log/steps.log" 2>&1 || code=1
+  "$here/../machines/isolate.sh" $((600 + 60 * LIFE_STEPS)) "$here/life.py" "$1" "$log" >"$log/steps.log" 2>&1 || code=1
   rm -rf "$LAB_ROOT"
   sed -n 's/^[0-9:.]* *+ \([^:]*\).*/\1/p' "$log/steps.log" >>"$scratch/operations"
   if ((code == 0)); then

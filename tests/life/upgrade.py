@@ -4,8 +4,8 @@ import random
 import re
 
 from clients import Files
+from host import PROGRAMS
 from hosts import Machine, Network, say
-from lab import PROGRAMS
 from model import Cluster
 from operations import Operator, did
 

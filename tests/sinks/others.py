@@ -10,7 +10,7 @@ import struct
 import threading
 import time
 
-from lab import ROOT, sh, spawn
+from host import ROOT, sh, spawn
 
 
 def small_volume(path, size="16m"):

@@ -4,12 +4,11 @@ set -euo pipefail
 here=$(dirname "$0")
 LAB_ROOT=$(mktemp -d)
 trap 'rmdir "$LAB_ROOT"' EXIT
-export LAB_ROOT here PYTHONPATH=$here/../gray
+export LAB_ROOT here
 
-# The namespaces take all processes and mounts with them, and have no route to the outside.
 run_cluster() {
   local output
-  if output=$(timeout 280 unshare --net --mount --pid --fork --mount-proc python3 -Bu "$here/story.py" "$1" 2>&1); then
+  if output=$("$here/../machines/isolate.sh" 280 "$here/story.py" "$1" 2>&1); then
     echo "passed: $1 ($SECONDS s)"
   else
     printf 'FAILED: %s\n%s\n' "$1" "$output"

@@ -6,7 +6,8 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import Lab, attempt, b64, spawn, until
+from host import attempt, b64, spawn, until
+from lab import Lab
 from others import Pipe, Systemd
 from table import ROWS
 

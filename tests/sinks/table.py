@@ -7,7 +7,7 @@ import os
 import socket
 import struct
 
-from lab import ROOT, sh, until
+from host import ROOT, sh, until
 from others import Collector, NameServer, Pipe, Systemd, fill, hold_up_writers, small_volume
 
 ROWS = {}

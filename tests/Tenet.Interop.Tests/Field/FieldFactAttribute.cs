@@ -1,5 +1,3 @@
-using Tenet.Interop.Tests.Shipped.Runtime;
-
 namespace Tenet.Interop.Tests.Field;
 
 /// <summary>A test that needs the programs of <c>eng/get-field.sh</c>, and etcdctl.</summary>

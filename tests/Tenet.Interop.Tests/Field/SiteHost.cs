@@ -1,5 +1,4 @@
 using System.Net;
-using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Field;
 
@@ -25,7 +24,7 @@ internal sealed class SiteHost(Node? node)
         FileName = "nsenter",
         Prefix =
         [
-            $"--net=/run/netns/{node.Namespace}", "unshare", "--mount", "sh", "-ec", "mount --bind \"$0\" /etc/resolv.conf; exec env \"$@\"", node.Network.ResolverFile,
+            node.Enter, "unshare", "--mount", "sh", "-ec", "mount --bind \"$0\" /etc/resolv.conf; exec env \"$@\"", node.Network.ResolverFile,
             .. Variables.Select(static variable => $"{variable.Key}={variable.Value}"), binary.FileName, .. binary.Prefix,
         ],
     };

@@ -23,7 +23,7 @@ public sealed class DockerTests(Images images) : IDisposable
         ContainerSettings run = new(image) { Node = node, Volumes = [await VolumeAsync(image, "data", Data)], Variables = ["ETCD_NAME=one", "ETCD_BCRYPT_COST=4"] };
         await using (Container first = new(run))
         {
-            await network.AnswersAsync($"http://{node.Address}:2379/readyz", first);
+            await first.AnswersAsync($"http://{node.Address}:2379/readyz");
             Assert.Equal("2379", await first.RunAsync("stat", "--format=%u", $"{Data}/member/snap/db"));
             Assert.Contains(", one, ", await first.RunAsync("tenetctl", "member", "list"));
             Assert.Equal(0, (await first.CheckHealthAsync()).ExitCode);
@@ -83,7 +83,7 @@ public sealed class DockerTests(Images images) : IDisposable
         await using Containers members = [.. services.Select(static service => new Container(service.Settings))];
         foreach (((ContainerSettings settings, string port), Container member) in services.Zip(members))
         {
-            await network.AnswersAsync($"http://{settings.Node!.Address}:{port}/readyz", member);
+            await member.AnswersAsync($"http://{settings.Node!.Address}:{port}/readyz");
             Assert.Equal(0, (await member.CheckHealthAsync()).ExitCode);
             Assert.True(File.Exists(Path.Combine(settings.Volumes[0].Source, "member/snap/db")));
         }

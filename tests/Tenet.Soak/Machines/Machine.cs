@@ -3,27 +3,19 @@ using System.Diagnostics;
 namespace Tenet.Soak.Machines;
 
 /// <summary>A machine with a network namespace and a disk of its own. There is no systemd, so <c>init</c> and <c>join</c> go on as the member.</summary>
-internal sealed class Machine
+internal sealed class Machine(Node node, Volume disk, string results)
 {
     /// <summary>A defragmentation takes the members in turn, and each of them yields to the load.</summary>
     private static readonly TimeSpan CommandMax = TimeSpan.FromMinutes(5);
 
-    private readonly string _network;
-    private readonly string _log;
+    private readonly string _log = Path.Combine(results, node.Name + ".log");
     private volatile Process? _member;
 
-    private Machine(int number, Volume disk, string results)
-    {
-        (Name, Address, Disk) = ($"n{number}", $"10.77.0.{number}", disk);
-        _network = disk.Path + ".net";
-        _log = Path.Combine(results, Name + ".log");
-    }
+    public string Name => node.Name;
 
-    public string Name { get; }
+    public string Address => node.Address;
 
-    public string Address { get; }
-
-    public Volume Disk { get; }
+    public Volume Disk => disk;
 
     public string Endpoint => $"https://{Address}:2379";
 
@@ -36,15 +28,9 @@ internal sealed class Machine
     /// <summary>Null while the member is stopped.</summary>
     public int? ProcessId => _member is { HasExited: false } member ? member.Id : null;
 
-    public static async Task<Machine> BootAsync(int number, string scratch, string results)
+    public static async Task<Machine> BootAsync(Node node, string scratch, string results)
     {
-        Machine machine = new(number, await Volume.MakeAsync(Path.Combine(scratch, $"n{number}"), "2G"), results);
-        await Shell.RunAsync($"""
-            touch '{machine._network}'; unshare --net='{machine._network}' true
-            nsenter --net='{machine._network}' sh -ec 'ip link set lo up; ip link add name eth0 up gso_max_segs 1 type veth peer name {machine} netns 1
-                ip addr add {machine.Address}/24 dev eth0'
-            ip link set {machine} master switch up
-            """);
+        Machine machine = new(node, await Volume.MakeAsync(Path.Combine(scratch, node.Name), "2G"), results);
         await machine.NftAsync("add table ip soak; add chain ip soak in { type filter hook input priority 0; }");
         return machine;
     }
@@ -87,7 +73,7 @@ internal sealed class Machine
     /// <summary>Runs one of Tenet's tools here, where <c>tenetctl</c> acts as root.</summary>
     public async Task<ToolResult> TryAsync(string program, params string[] arguments)
     {
-        ToolResult result = await Tool.RunAsync("nsenter", [$"--net={_network}", Binaries.Built(program).Path, .. arguments], environment: Variables, timeout: CommandMax);
+        ToolResult result = await Tool.RunAsync("nsenter", [node.Enter, Binaries.Built(program).Path, .. arguments], environment: Variables, timeout: CommandMax);
         string output = result.Output.Length > 4000 ? result.Output[..4000] + "…\n" : result.Output;
         RunLog.Append("commands.log", $"{this}$ {program} {string.Join(' ', arguments)}\nexit {result.ExitCode}: {output}{result.Errors}");
         return result;
@@ -110,8 +96,8 @@ internal sealed class Machine
     /// <summary>The log lies outside the disk, as the journal's does. The session keeps Ctrl-C from the member.</summary>
     private void Start(string[] arguments) => _member = Tool.Start(
         "sh",
-        ["-c", "log=$1; shift; exec setsid nsenter \"$@\" >>\"$log\" 2>&1 </dev/null", "sh", _log, $"--net={_network}", Binaries.Built("tenet").Path, .. arguments],
+        ["-c", "log=$1; shift; exec setsid nsenter \"$@\" >>\"$log\" 2>&1 </dev/null", "sh", _log, node.Enter, Binaries.Built("tenet").Path, .. arguments],
         new Dictionary<string, string> { ["TENET_DIR"] = Home });
 
-    private Task<string> NftAsync(string commands) => Tool.OutputAsync("nsenter", $"--net={_network}", "nft", commands);
+    private Task<string> NftAsync(string commands) => Tool.OutputAsync("nsenter", node.Enter, "nft", commands);
 }

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Tenet.Soak.Machines;
 
 /// <summary>Three voters and a standby on one switch, as <c>tenet init</c> and <c>tenet join</c> set them up. Clients run in this process, on the same switch.</summary>
-internal sealed partial class Site(IReadOnlyList<Machine> machines, Volume share, string scratch)
+internal sealed partial class Site(Network network, IReadOnlyList<Machine> machines, Volume share, string scratch)
 {
     /// <summary>How many WAL segments a member keeps.</summary>
     public const int WalSegments = 2;
@@ -29,6 +29,8 @@ internal sealed partial class Site(IReadOnlyList<Machine> machines, Volume share
 
     public Machine Standby => machines[3];
 
+    public string AddressOfClients => network.OwnAddress;
+
     public Volume Share => share;
 
     public string Scratch => scratch;
@@ -40,11 +42,12 @@ internal sealed partial class Site(IReadOnlyList<Machine> machines, Volume share
 
     public static async Task<Site> FoundAsync(string scratch, string results)
     {
-        await Shell.RunAsync("ip link set lo up; ip link add name switch up type bridge; ip addr add 10.77.0.254/24 dev switch");
+        Network network = await Network.CreateAroundThisProcessAsync();
+        network.SendsSinglePackets = true;
         List<Machine> machines = [];
         for (int number = 1; number <= 4; number++)
-            machines.Add(await Machine.BootAsync(number, scratch, results));
-        Site site = new(machines, await Volume.MakeAsync(Path.Combine(scratch, "share"), "16G"), scratch);
+            machines.Add(await Machine.BootAsync(await network.AddAsync($"n{number}"), scratch, results));
+        Site site = new(network, machines, await Volume.MakeAsync(Path.Combine(scratch, "share"), "16G"), scratch);
 
         await site.First.SetUpAsync(["init", $"--backup-url=file://{site.ArchiveDirectory}", "--leader-priority=1", .. s_flags]);
         string token = Token().Match(await site.First.CtlAsync("token", "create")).Value;

@@ -24,7 +24,7 @@ internal sealed class Faults(Site site, Application application, SeededRandom ra
         new("a lost disk", _ => LoseDiskAsync(Restartable())),
         new("the leader is cut off", leader => DropAsync(leader, "")),
         new("the standby is cut off", _ => DropAsync(site.Standby, "")),
-        new("a voter hears only clients", _ => DropAsync(Voter(), "ip saddr != 10.77.0.254")),
+        new("a voter hears only clients", _ => DropAsync(Voter(), $"ip saddr != {site.AddressOfClients}")),
         new("the leader's peer port is closed", leader => DropAsync(leader, "tcp dport 2380")),
         new("one link is down", leader => DropAsync(leader, $"ip saddr {Follower(leader).Address}")),
         new("a voter loses a tenth of its packets", _ => DropAsync(Voter(), "numgen random mod 10 0")),

@@ -59,6 +59,16 @@ internal sealed class Container : IAsyncDisposable
     /// <summary>Waits until the member says that it serves.</summary>
     public Task ServesAsync() => _program.ServesAsync();
 
+    /// <summary>Waits until a page of the program answers with success. It fails as soon as the container has ended.</summary>
+    /// <param name="url">The page.</param>
+    /// <param name="from">The node that asks; null for one outside the containers.</param>
+    public Task AnswersAsync(string url, Node? from = null) => Eventually.TrueAsync($"{url} answers", async complaint =>
+    {
+        AssertRuns();
+        ToolResult asked = await _settings.Node!.Network.AskAsync(from, url);
+        return asked.ExitCode == 0 || complaint.Note(asked.Errors + Log);
+    });
+
     /// <summary>Waits until the program ends by itself; its exit code.</summary>
     public Task<int> EndsAsync() => _program.EndsAsync();
 
@@ -104,7 +114,7 @@ internal sealed class Container : IAsyncDisposable
     private List<string> Command()
     {
         (Image image, Node? node) = (_settings.Image, _settings.Node);
-        List<string> command = node is null ? [] : ["nsenter", $"--net=/run/netns/{node.Namespace}"];
+        List<string> command = node is null ? [] : ["nsenter", node.Enter];
         command.AddRange(["bwrap", "--unshare-pid", "--as-pid-1", "--unshare-uts", "--unshare-ipc", "--unshare-cgroup"]);
         command.AddRange(["--overlay-src", image.Root, "--tmp-overlay", "/", "--proc", "/proc", "--dev", "/dev", .. _settings.Options]);
         if (node is not null)

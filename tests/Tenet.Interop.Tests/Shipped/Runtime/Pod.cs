@@ -41,7 +41,7 @@ internal sealed class Pod(JsonNode spec, Node node)
     public async Task PassesProbesAsync(Container container)
     {
         foreach (string url in ProbeUrls())
-            await node.Network.AnswersAsync(url, container, from: spec["hostNetwork"].Text() == "true" ? node : null);
+            await container.AnswersAsync(url, from: spec["hostNetwork"].Text() == "true" ? node : null);
     }
 
     private IEnumerable<string> ProbeUrls()

@@ -1,79 +1,31 @@
 """Members on machines of their own. Each has a network namespace and a volume, and this process is the router between them."""
-import base64
 import collections
 import contextlib
-import ctypes
 import fcntl
 import http.client
 import json
 import os
 import pathlib
 import select
-import signal
 import struct
 import subprocess
-import threading
 import time
 
-PROGRAMS = os.environ["TENET_PROGRAMS"]
+from host import LIBC, PROGRAMS, ROOT, Failed, Host, attempt, b64, now, sh, spawn, until
+
 ETCD = os.path.expanduser(os.environ.get("TENET_ETCD_DIR", "~/.cache/tenet-etcd")) + "/sid/etcd"
-ROOT = os.environ["LAB_ROOT"]
-now = time.monotonic
 
 
-class Failed(Exception):
-    """A call without a good answer."""
-
-
-def b64(text):
-    return base64.b64encode(text.encode()).decode()
-
-
-def sh(script):
-    subprocess.run(["sh", "-ec", script], check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-
-
-def spawn(work, *arguments):
-    threading.Thread(target=work, args=arguments, daemon=True).start()
-
-
-def attempt(work):
-    try:
-        return work()
-    except Failed:
-        return None
-
-
-def until(what, test, seconds=40):
-    """Returns the first true result of the test."""
-    end = now() + seconds
-    while not (result := attempt(test)):
-        assert now() < end, f"not within {seconds} s: {what}"
-        time.sleep(0.1)
-    return result
-
-
-def throughout(what, test, seconds):
-    end = now() + seconds
-    while now() < end:
-        assert test(), f"not for {seconds} s: {what}"
-        time.sleep(0.5)
-
-
-class Member:
+class Member(Host):
     def __init__(self, lab, number):
-        self.lab, self.name, self.ip, self.link = lab, f"n{number}", f"10.77.{number}.2", f"to{number}"
-        self.program, self.flags, self.variables, self.process = f"{PROGRAMS}/tenet/tenet", [], {}, None
+        super().__init__(f"n{number}", link_options="gso_max_segs 1")
+        self.lab, self.ip = lab, f"10.77.{number}.2"
+        self.program, self.flags, self.variables = f"{PROGRAMS}/tenet/tenet", [], {}
         self.url, self.peer_url = f"http://{self.ip}:2379", f"http://{self.ip}:2380"
         self.volume = f"{ROOT}/{self.name}"
-        self.directory, self.log, self.net = self.volume + "/data", pathlib.Path(self.volume + ".log"), self.volume + ".net"
-        sh(f"""mkdir {self.volume}; touch {self.net} {self.log}; unshare --net={self.net} true
-            nsenter --net={self.net} sh -ec 'ip link set lo up; ip link add name eth0 gso_max_segs 1 type veth peer name {self.link} netns 1
-                ip addr add {self.ip}/24 dev eth0; ip link set eth0 up; ip route add 10.77.0.0/16 via 10.77.{number}.1'
-            ip addr add 10.77.{number}.1/24 dev {self.link}; ip link set {self.link} up""")
-
-    def __repr__(self):
-        return self.name
+        self.directory, self.log = self.volume + "/data", pathlib.Path(self.volume + ".log")
+        sh(f"mkdir {self.volume}; touch {self.log}; ip addr add 10.77.{number}.1/24 dev {self}; ip link set {self} up")
+        self.sh(f"ip addr add {self.ip}/24 dev eth0; ip route add 10.77.0.0/16 via 10.77.{number}.1")
 
     @property
     def others(self):
@@ -83,33 +35,22 @@ class Member:
         cluster = ",".join(f"{member.name}={member.peer_url}" for member in self.lab.members)
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
-                ["nsenter", f"--net={self.net}", self.program, f"--name={self.name}", f"--data-dir={self.directory}",
+                [*self.enter, self.program, f"--name={self.name}", f"--data-dir={self.directory}",
                  f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}", f"--listen-metrics-urls=http://{self.ip}:2381",
                  f"--listen-peer-urls={self.peer_url}", f"--initial-advertise-peer-urls={self.peer_url}", f"--initial-cluster={cluster}", *self.flags],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=errors or log, env=os.environ | self.variables)
-
-    def end(self, how=signal.SIGTERM):
-        self.process.send_signal(how)
-        return self.process.wait(30)
 
     def mount_disk(self):
         """Puts the data directory on a file system that can be frozen."""
         sh(f"cd {self.volume}; truncate -s 900M image; mkfs.ext4 -q -m 0 image; mkdir disk; mount -o loop image disk")
         self.directory = f"{self.volume}/disk/data"
 
-    @contextlib.contextmanager
-    def paused(self):
-        self.process.send_signal(signal.SIGSTOP)
-        os.waitpid(self.process.pid, os.WUNTRACED)
-        yield
-        self.process.send_signal(signal.SIGCONT)
-
     def hold_thread(self, name):
         """Stops a sleeping thread for ever, as a debugger does."""
-        libc, seize, interrupt, any_child = ctypes.CDLL(None), 0x4206, 0x4207, 0x40000000
+        seize, interrupt, any_child = 0x4206, 0x4207, 0x40000000
         task, = [task for task in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir() if (task / "comm").read_text().strip() == name]
         until("the thread sleeps", lambda: ") S " in (task / "stat").read_text())
-        assert libc.ptrace(seize, int(task.name), None, None) == 0 and libc.ptrace(interrupt, int(task.name), None, None) == 0
+        assert LIBC.ptrace(seize, int(task.name), None, None) == 0 and LIBC.ptrace(interrupt, int(task.name), None, None) == 0
         os.waitpid(int(task.name), any_child)
 
     @contextlib.contextmanager
@@ -228,7 +169,7 @@ class Lab:
         fcntl.ioctl(line, set_interface, struct.pack("16sH22x", b"far", bare_packets))
         sh("ip link set far up txqueuelen 10000; ip route add default dev far table 7")
         for other in member.others:
-            sh(f"ip rule add iif {member.link} to {other.ip} table 7; ip rule add iif {other.link} to {member.ip} table 7")
+            sh(f"ip rule add iif {member} to {other.ip} table 7; ip rule add iif {other} to {member.ip} table 7")
 
         def carry():
             packets = collections.deque()

@@ -1,13 +1,13 @@
-using Tenet.Interop.Tests.Processes;
+using Tenet.TestSupport.Processes;
 
-namespace Tenet.Interop.Tests.Shipped.Runtime;
+namespace Tenet.TestSupport.Machines;
 
 /// <summary>dnsmasq in a network namespace. It knows the names that it is told, and asks no other server.</summary>
 internal sealed class NameServer : IAsyncDisposable
 {
     private const string Program = "/usr/sbin/dnsmasq";
 
-    private readonly Scratch _scratch = new();
+    private readonly TemporaryDirectory _scratch = new();
     private readonly RunningProgram _program;
 
     public NameServer(string space, string address)

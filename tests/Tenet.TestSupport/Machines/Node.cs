@@ -3,15 +3,18 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Tenet.Interop.Tests.Shipped.Runtime;
+namespace Tenet.TestSupport.Machines;
 
-/// <summary>A machine or a pod of a <see cref="Runtime.Network"/>.</summary>
+/// <summary>A machine or a pod of a <see cref="Machines.Network"/>.</summary>
 internal sealed record Node(Network Network, string Namespace, string Name, string Address)
 {
     private const int NetworkNamespace = 0x40000000;
     private const int Ipv4 = 2;
     private const int Ipv6 = 10;
     private const int StreamClosedOnExec = 0x80001;
+
+    /// <summary>The option with which <c>nsenter</c> runs a program on this node.</summary>
+    public string Enter => $"--net=/run/netns/{Namespace}";
 
     /// <summary>Makes a TCP socket with which the test listens or calls on this node.</summary>
     public Socket CreateSocket(AddressFamily family)
