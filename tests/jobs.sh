@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # The table of test jobs. The gate, ./dev test, ./dev quick and ./dev long run from it (eng/jobs), and Tenet.Dev.Tests proves that each test is in one job.
 #
+#   area NAME PATHS...           the jobs below it. ./dev long --changed asks for those that read a changed file below these paths
 #   gate NAME BUDGET FIELDS...   a job of the gate and of ./dev test
 #   long NAME BUDGET FIELDS...   a job of ./dev long. Its tests have [Trait("Run", "Long")]
 #
@@ -35,7 +36,9 @@ tool node          ~/.cache/tenet-node/{kube/bin/kubelet,debian/usr/bin/containe
 tool arm           /usr/bin/{aarch64-linux-gnu-gcc,qemu-aarch64} ~/.cache/tenet-arm/root ~/.cache/tenet-sysroot/linux-arm64/lib64/libc.so.6
 tool guests        /usr/bin/qemu-system-{x86_64,aarch64} /usr/sbin/mkfs.{ext4,xfs,btrfs} ~/.cache/tenet-guests/{amd64,arm64}
 
-area engine
+core=src/Tenet.Server/Core features=src/Tenet.Server/Features interop=tests/Tenet.Interop.Tests
+
+area engine src/Tenet.{Foundation,Protocol,Raft,Wal,Bolt,State,Server,Transport,Rpc,Peer,Json} tests/Tenet.{Wal,Bolt,State,Server,Transport,Rpc}.Tests
 gate foundation       10s  project=Foundation reads='*.md docs bench'
 gate protocol          5s  project=Protocol
 gate raft             10s  project=Raft
@@ -55,13 +58,13 @@ long server-long     130s  project=Server
 long transport-long   20s  project=Transport
 long rpc-long         20s  project=Rpc
 
-area embedding
+area embedding src/Tenet.Hosting tests/Tenet.{Hosting.Tests,HostProgram,Samples.Tests/Documents} docs/embedding-sample.md
 long host-code       280s  project=Hosting tests=.MisbehavingHostTests.Nobody_notices
 long host-resources  180s  project=Hosting alone=yes
 long hosting-long     40s  project=Hosting tests='.FairShareTests. .LargeAnswerTests. .RevocationTests. .ServerSectionTests. .SupervisionTests.'
 long service-sample   45s  project=Samples tests=.ServiceSampleTests. reads=docs/embedding-sample.md
 
-area simulator
+area simulator src/Tenet.{Raft,Wal,State,Server} tests/Tenet.Simulation{,.Tests} tests/models
 gate simulation       25s  project=Simulation
 long odd-seeds       150s  project=Simulation tests=more_odd_seeds
 long even-seeds      150s  project=Simulation tests=more_even_seeds
@@ -73,7 +76,9 @@ long simulation-long 130s  project=Simulation
 long model           240s  command='tests/models/check.sh ^floor/' needs=spin reads='tests/models :!*.md'
 long request-models  130s  command='tests/models/check.sh ^(proposals|ids|reads)/' needs=spin reads='tests/models :!*.md'
 
-area clusters
+area clusters src/Tenet.{Peer,Transport,Proxy} "$core"/{Consensus,Healing} "$features"/Repair src/Tenet.Server/Startup apps/tenetctl/{Members,Migration} \
+  apps/tenet/{'*.cs',Checking,CommandLine,Logging,Proxies} tests/{gray,sinks,machines,old-etcd,change-of-ca.sh} \
+  "$interop"/{Auth,Client,Clusters,CommandLine,Comparison,DataDirectory,Ends,Faults,Findings,Gateway,History,OtherClients,Proxy,Recipes,Runbooks,Tls,Transports,Wire}
 gate interop         100s  project=Interop needs='native etcd clients'
 gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Setup. .Tls. .Tools.' jit=slow
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
@@ -82,11 +87,14 @@ long old-etcd         90s  command=tests/old-etcd/run.sh needs='native etcd' rea
 long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
-long overload        300s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
-long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
-long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall faketime' reads=tests/gray alone=yes
-long sinks           180s  command=tests/sinks/run.sh needs='native firewall' reads='tests/sinks tests/gray/lab.py' alone=yes
+long gray-failures   200s  command=tests/gray/run.sh needs='native etcd firewall faketime' reads='tests/gray tests/machines' alone=yes
+long sinks           180s  command=tests/sinks/run.sh needs='native firewall' reads='tests/sinks tests/machines' alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/Tenet.TestSupport tests/change-of-ca.sh :!*.md' alone=yes
+long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
+long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.
+long interop-long    280s  project=Interop needs='native etcd clients'
+
+area machines apps/tenet/{Setup,Machines} apps/tenetctl/Pki "$features"/{Pki,Planning,Sites} "$interop"/{Setup,Sites} tests/{life,machines} docs/operations
 long setup           300s  project=Interop needs='native etcd' tests='.Setup.BadDayTests. .InitTests. .JoinTests. .MachineAuditTests. .Setup.MoveTests. .NewFlagsTests. .Setup.ResetTests.'
 long credentials     240s  project=Interop needs='native etcd' tests='.Setup.CredentialTests. .Setup.SecretTests.' reads='docs/operations/credentials.md eng/get-released.sh'
 long many-users      300s  project=Interop needs=native tests=.Setup.ManyUsersTests. reads=eng/get-released.sh
@@ -97,19 +105,19 @@ long lagging-standby 150s  project=Interop needs=native tests=.LaggingStandbyTes
 long issued-proxy     60s  project=Interop needs=native tests=.IssuedProxyTests. reads=docs/operations/proxies.md
 # The released tenetctl gives its first renewal five seconds, and spends them in the JIT compiler on a busy machine.
 long standby-clients 220s  project=Interop needs='native etcd' tests=.StandbyClientTests. reads=eng/get-released.sh alone=yes
-long life            300s  command='tests/life/run.sh 7 10 18 19' needs=native reads='tests/life tests/gray/lab.py' alone=yes
-long life-upgrade    300s  command='tests/life/run.sh upgrade-files upgrade-mixed upgrade-back' needs=native reads='tests/life tests/gray/lab.py eng/get-released.sh' alone=yes
-long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
-long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.
-long interop-long    280s  project=Interop needs='native etcd clients'
+long life            300s  command='tests/life/run.sh 7 10 18 19' needs=native reads='tests/life tests/machines' alone=yes
+long life-upgrade    300s  command='tests/life/run.sh upgrade-files upgrade-mixed upgrade-back' needs=native reads='tests/life tests/machines eng/get-released.sh' alone=yes
 
-area limits
-long advice-memory   300s  command='tests/advice/run.sh memory' needs='native clients' reads=tests/advice alone=yes
-long advice-quota    100s  command='tests/advice/run.sh quota prefix' needs='native clients' reads=tests/advice alone=yes
-long advice-disk     300s  command='tests/advice/run.sh disk' needs='native clients firewall' reads=tests/advice alone=yes
-long advice-gibibyte 300s  command='tests/advice/run.sh gibibyte' needs='native clients' reads=tests/advice alone=yes
+area limits src/Tenet.Protocol/Accounting "$core"/Apply/Space "$features"/{Quotas,Upkeep,Usage} apps/tenetctl/{Space,Usage} "$interop"/Limits tests/advice
+long overload        300s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
+long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
+long advice-memory   300s  command='tests/advice/run.sh memory' needs='native clients' reads='tests/advice tests/machines/isolate.sh' alone=yes
+long advice-quota    100s  command='tests/advice/run.sh quota prefix' needs='native clients' reads='tests/advice tests/machines/isolate.sh' alone=yes
+long advice-disk     300s  command='tests/advice/run.sh disk' needs='native clients firewall' reads='tests/advice tests/machines/isolate.sh' alone=yes
+long advice-gibibyte 300s  command='tests/advice/run.sh gibibyte' needs='native clients' reads='tests/advice tests/machines/isolate.sh' alone=yes
 
-area archive
+area archive src/Tenet.{Archive,Archive.S3,Offline,Undo,Client/Past} "$features"/{Archive,Journal} apps/{tenetutl,tenetctl/Backups,tenetctl/Undoing} \
+  tests/Tenet.Utl.Tests "$interop"/Offline
 gate utl              25s  project=Utl needs=etcd
 long salvage         150s  project=Utl tests=.Salvage.
 long undo-model      300s  project=Ctl tests=.TimelineModelTests.
@@ -119,7 +127,8 @@ long stores           60s  project=Utl needs='s3 azurite' tests='.RealStoreTests
 long azure            90s  project=Interop needs='native azurite' tests=.AzureArchiveTests.
 long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
 
-area client
+area client src/Tenet.{Client,Aspire.Hosting,DistributedLock,Extensions.Configuration,Extensions.Hosting,KeyFiles,Orleans,Testing} \
+  tests/Tenet.{Client,Orleans,Aspire.Hosting,Failures,Samples}.Tests tests/Tenet.ClientProgram docs
 packages='src apps README.md packaging/tools packaging/packages.proj'
 gate client          100s  project=Client needs=etcd
 gate orleans          15s  project=Orleans needs=etcd
@@ -136,7 +145,7 @@ long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks
 long submodule        60s  project=Samples reads='src .editorconfig' alone=yes
 long package-users   180s  project=Samples needs=native tests=.PackageTests. reads="$packages docs/recipes.md docs/embedding-sample.md docs/service.md eng/get-released.sh" alone=yes
 
-area their-clients
+area their-clients "$core"/Auth tests/clients eng/get-client-suites.sh
 suites='tests/clients eng/get-client-suites.sh :!*.md'
 long etcd3gw          45s  command='tests/clients/suite.sh etcd3gw' needs='native client-suites' reads="$suites"
 long tooz             60s  command='tests/clients/suite.sh tooz' needs='native client-suites' reads="$suites"
@@ -144,13 +153,13 @@ long go-client       120s  command=tests/clients/go.sh needs='native client-suit
 long relogin          60s  command=tests/clients/relogin.sh needs='native etcd client-suites' reads="$suites"
 long token-lifetimes  70s  command=tests/clients/tokens.sh needs='native etcd client-suites' reads="$suites" alone=yes
 
-area console
+area console src/Tenet.Console tests/Tenet.Console.Tests
 gate console          40s  project=Console needs='native etcd clients'
 long console-keys    300s  project=Console needs='etcd clients' tests='KeysTests. .DeletionTests. .EditorTests. .ImportTests. .RollbackTests. .StoppedPlanTests.'
 long console-health  200s  project=Console needs='etcd clients' tests='.HealthTests. .UpkeepTests.'
 long console-long    300s  project=Console needs='etcd clients'
 
-area tools
+area tools apps src/Tenet.{CommandLine,KeyFiles} tests/Tenet.{App,Ctl}.Tests "$interop"/Tools tests/released
 gate app              10s  project=App
 gate commandline       5s  project=CommandLine
 gate ctl              60s  project=Ctl needs=etcd reads='tests/Tenet.Console.Tests/Kubernetes packaging/monitoring docs/operations/status.md docs/reference'
@@ -161,7 +170,7 @@ long tool-scenes     180s  project=Interop needs='native etcd' tests=.Tools.
 long released-scripts 90s  command=tests/released/run.sh needs='native clients' reads='tests/released docs/reference'
 
 # The long jobs make a release, or install the one in TENET_RELEASE (./dev installs).
-area shipped
+area shipped packaging apps/tenet/Kubernetes "$interop"/Shipped tests/chart README.md docs
 images='native etcd field release-tools image-tools'
 release='packaging LICENSE eng/licenses docs/getting-started.md'
 gate shipped-files    30s  project=Interop needs="$images" tests=.Shipped.
@@ -180,13 +189,13 @@ long chart-ipv6      450s  command='env NODE_IPV6=yes NODE_INTERMEDIATE_CA=yes t
   reads='tests/chart packaging/helm packaging/docker docs/operations/kubernetes.md'
 
 # Tenet's branches for macOS, on Linux (tests/mac/README.md).
-area mac
+area mac src/Tenet.Foundation/Files tests/mac dev
 gate mac-files        15s  command=tests/mac/files.sh project='Foundation Bolt' needs=compilers reads=tests/mac
 long mac-life        300s  command='tests/mac/run.sh life' project='App Ctl' needs='compilers clients firewall' reads=tests/mac
 long mac-smoke       200s  command='tests/mac/run.sh smoke' project='App Ctl' needs='compilers clients firewall' reads='tests/mac eng/smoke.sh' alone=yes
 long mac-dev         180s  command=tests/mac/dev.sh reads='tests/mac/dev.sh dev src apps :!*.md' alone=yes
 
-area field
+area field "$interop"/Field docs/operations
 gate production       65s  project=Interop needs='native etcd field' tests=.Field. jit=slow
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
@@ -196,23 +205,23 @@ long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.
 long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
 
-area failover
+area failover "$core"/Consensus src/Tenet.Client/Routing "$interop"/Failover
 counters='tests/clients/writer tests/clients/writer.sh tests/clients/common.sh'
 long counters        280s  project=Interop needs='native etcd field client-suites' tests=.Failover.CounterTests.Counters_end reads="$counters" alone=yes
 long counters-etcd   300s  project=Interop needs='native etcd field client-suites' tests='.Failover.CounterTests.Beside_etcd .Failover.ReplayTests.' reads="$counters"
 long counters-older  300s  project=Interop needs='native etcd field client-suites' tests=.Failover.CounterTests.Beside_a_release reads="$counters eng/get-released.sh"
 
-area platforms
+area platforms src/Tenet.Foundation/Files tests/platforms eng/smoke.sh
 stories='tests/platforms :!*.md'
 long arm             120s  command='tests/platforms/run.sh arm-smoke arm-mixed arm-crowd' needs='native native-arm etcd arm' reads="eng/smoke.sh $stories" alone=yes
 long power-cuts      280s  command='tests/platforms/run.sh power-cuts:amd64:btrfs:6 power-cuts:amd64:xfs:6 power-cuts:amd64:ext4:6' needs='native guests' reads="$stories" alone=yes
 long cgroup           80s  command='tests/platforms/run.sh cgroup:amd64' needs='native guests' reads="$stories" alone=yes
 long arm-kernel      180s  command='tests/platforms/run.sh power-cuts:arm64:xfs:6 cgroup:arm64' needs='native-arm arm guests' reads="$stories" alone=yes
 
-area soak
+area soak tests/Tenet.Soak
 long soak            300s  command='tests/Tenet.Soak/run.sh 3 --seed 1' needs='native clients firewall' reads='tests/Tenet.Soak tests/Tenet.Simulation/Checking :!*.md' alone=yes
 
-area checkout
+area checkout README.md dev eng tests/jobs.sh tests/Tenet.{Dev,Reference}.Tests
 # These run the gate's tests. The other pages are left to the gate, because their tests need no program.
 readme='README.md dev eng Tenet.slnx src apps tests bench packaging :!*/*.md'
 gate lint             25s  command=eng/lint.sh needs='linters release-tools' reads='.github .editorconfig'
@@ -220,7 +229,9 @@ gate dev              20s  project=Dev needs=solution reads=.ci
 gate reference         5s  project=Reference reads='tests/sinks/table.py docs/operations/sinks.md'
 long dev-long         60s  project=Dev reads=.ci
 long reference-long   20s  project=Reference
-long site            180s  command=eng/site/build.sh reads='*.md docs eng/site src' alone=yes
 long readme-try      140s  project=Interop needs='native image-tools' tests=.The_commands_of_the_README reads='README.md dev' alone=yes
 long readme-user     600s  command='eng/test-readme.sh user' reads="$readme" alone=yes
 long readme-root     600s  command='eng/test-readme.sh root' reads="$readme" alone=yes
+
+area manual '*.md' docs eng/site
+long site            180s  command=eng/site/build.sh reads='*.md docs eng/site src' alone=yes

@@ -94,13 +94,22 @@ key_of() {
   } | digest
 }
 
-# changed_jobs JOBS...: those with an input that differs from the commit $base. The table itself, and a file that no job names, choose all.
+# changed_in AREAS...: the changed files below their paths.
+changed_in() {
+  local area paths
+  for area in "$@"; do
+    read -ra paths <<<"${area_paths[$area]}"
+    ((${#paths[@]} == 0)) || changed_files "${paths[@]}"
+  done | sort -zu
+}
+
+# changed_jobs JOBS...: those with an input that differs from the commit $base, and lies in their own area.
+# A file in no area, such as a build setting, counts for every job that reads it.
 changed_jobs() {
-  local job unknown
-  unknown=$(comm -z -23 <(changed_files . | sort -zu) <(for job in "${all_jobs[@]}"; do input_files changed_files "$job"; done | sort -zu) | tr '\0' ' ')
-  unknown+=$(changed_files tests/jobs.sh .ci/allowed-skips | tr '\0' ' ')
-  [[ -z $unknown ]] || echo "dev: all jobs are chosen, because any of them may depend on these changed files: $unknown" >&2
+  local job common
+  mapfile -d '' common < <(comm -z -23 <(changed_files . | sort -zu) <(changed_in "${!area_paths[@]}"))
   for job in "$@"; do
-    [[ -z $unknown$(input_files changed_files "$job" | tr -d '\0') ]] || echo "$job"
+    [[ -z $(comm -z -12 <(input_files changed_files "$job" | sort -zu) <({ changed_in "${field[$job.area]}" && printf '%s\0' "${common[@]}"; } | sort -zu) | tr -d '\0') ]] ||
+      echo "$job"
   done
 }

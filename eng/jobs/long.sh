@@ -83,7 +83,7 @@ verb_long() {
   chosen=$(long_jobs "${names[@]}")
   mapfile -t jobs <<<"$chosen"
   [[ -z $base ]] || mapfile -t jobs < <(changed_jobs "${jobs[@]}")
-  ((${#jobs[@]} > 0)) || { echo "None of these jobs depends on what has changed since ${base:0:8}."; return; }
+  ((${#jobs[@]} > 0)) || { echo "The changes since ${base:0:8} ask for none of these jobs. The nightly workflow runs them all."; return; }
   [[ $action == print_status ]] || begin_run
   sdk=$(dotnet --version)
   for job in "${jobs[@]}"; do key[$job]=$(key_of "$job"); done

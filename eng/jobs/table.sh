@@ -2,7 +2,7 @@
 # Reads tests/jobs.sh, which describes its own fields, and answers questions about it.
 all_jobs=()
 all_tools=()
-declare -A field tool_files
+declare -A field tool_files area_paths
 
 refuse() { echo "dev: $*" >&2; exit 2; }
 
@@ -14,7 +14,11 @@ tool() {
   tool_files[$1]=$(printf '%s\n' "${@:2}")
 }
 
-area() { current_area=$1; }
+area() {
+  current_area=$1
+  area_paths[$1]=${*:2}
+}
+
 gate() { add_job gate "$@"; }
 long() { add_job long "$@"; }
 
@@ -82,13 +86,13 @@ missing_tools() {
   done | uniq
 }
 
-# One line for each job, with tabs: name, tier, area, budget, whether it runs alone, project, filter, what it reads.
+# One line for each job, with tabs: name, tier, area, budget, whether it runs alone, project, filter, its area's paths, what it reads.
 print_table() {
   local job project filter
   for job in "${all_jobs[@]}"; do
     project=- filter=-
     [[ -n ${field[$job.command]} ]] || project=${field[$job.project]} filter=$(filter_of "$job")
-    printf '%s\t' "$job" "${field[$job.tier]}" "${field[$job.area]}" "${field[$job.budget]}" "${field[$job.alone]:--}" "$project" "$filter"
+    printf '%s\t' "$job" "${field[$job.tier]}" "${field[$job.area]}" "${field[$job.budget]}" "${field[$job.alone]:--}" "$project" "$filter" "${area_paths[${field[$job.area]}]}"
     values_of reads "$job" | paste -sd ' '
   done
 }

@@ -36,13 +36,13 @@ internal sealed class Checkout : IDisposable
             cat >tests/jobs.sh <<'TABLE'
             build_budget=9
             tool witness ~/witness
-            area first
+            area first src docs tests/Tenet.B.Tests
             gate a 3s project=A
             gate b 2s project=B reads='*.md'
             gate c 1s project=C needs=witness
             long a-long 3s project=A alone=yes
             long b-long 2s project=B alone=yes reads=docs/page.txt
-            area second
+            area second tests/Tenet.{A,C}.Tests
             long c-long 1s project=C alone=yes needs=witness
             TABLE
             """)).Succeeded();

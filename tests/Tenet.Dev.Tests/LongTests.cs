@@ -91,8 +91,11 @@ public sealed class LongTests
     [InlineData("echo 1 >src/Lower/Code.cs; commit", "A")]
     [InlineData("rm docs/page.txt", "B")]
     [InlineData("touch README.md", "")]
-    [InlineData("touch unknown", "ABC")]
-    public async Task Changed_files_choose_jobs(string change, string ran)
+    [InlineData("touch unknown", "")]
+    [InlineData("echo 1 >tests/Tenet.C.Tests/New.cs", "C")]
+    [InlineData("echo 1 >tests/Tenet.A.Tests/Linked.cs", "")]
+    [InlineData("echo 1 >global.json", "ABC")]
+    public async Task A_changed_file_chooses_the_jobs_of_its_area_that_read_it(string change, string ran)
     {
         using Checkout checkout = await Checkout.CreateAsync();
         Assert.Equal(ran, await checkout.RanAsync($"git clone -q . ../other; cd ../other; {change}; ./dev long --changed"));

@@ -28,16 +28,25 @@ public sealed class TableTests
             ["A.Twice is in 2 jobs: all some", "A.Slow is in 0 jobs: ", "some names Gone, and has no such test", "none has no test"],
             Faults(jobs, [new("A.Once", []), new("A.Twice", []), new("A.Slow", ["Long"])]));
 
-        static Job With(string name, string filter) => Job.Parse($"{name}\tgate\tarea\t1\t-\tA\t{filter}\t");
+        static Job With(string name, string filter) => Job.Parse($"{name}\tgate\tarea\t1\t-\tA\t{filter}\t\t");
     }
 
     /// <summary>A path that is misspelt or has moved would let a job keep its pass after an edit.</summary>
     [LinuxFact]
-    public async Task What_a_job_reads_exists() => Assert.Empty(
+    public async Task What_a_job_or_its_area_names_exists() => Assert.Empty(
         from job in await Table.Value
-        from path in job.Reads
+        from path in job.Reads.Concat(job.AreaPaths)
         where !path.Contains('*') && !Path.Exists(Path.Combine(SourceTree.Root, path))
-        select $"{job.Name} reads {path}");
+        select $"{job.Name} names {path}");
+
+    /// <summary>A change to a project in no area would ask for nearly all long jobs.</summary>
+    [LinuxFact]
+    public async Task Every_project_of_the_product_is_in_an_area()
+    {
+        string[] paths = [.. (await Table.Value).SelectMany(static job => job.AreaPaths)];
+
+        Assert.Empty(Directory.GetDirectories(Path.Combine(SourceTree.Root, "src"), "Tenet.*").Select(static folder => $"src/{Path.GetFileName(folder)}").Append("apps").Except(paths));
+    }
 
     private static IEnumerable<string> Faults(Job[] jobs, CompiledTest[] tests)
     {
@@ -61,12 +70,12 @@ public sealed class TableTests
         }
     }
 
-    private sealed record Job(string Name, string Project, FilterExpressionWrapper Filter, string[] Reads)
+    private sealed record Job(string Name, string Project, FilterExpressionWrapper Filter, string[] AreaPaths, string[] Reads)
     {
         public static Job Parse(string line)
         {
             string[] cells = line.Split('\t');
-            return new(cells[0], cells[5], new(cells[6]), cells[7].Split(' '));
+            return new(cells[0], cells[5], new(cells[6]), cells[7].Split(' '), cells[8].Split(' '));
         }
     }
 }
