@@ -34,8 +34,9 @@ namespace Tenet.Server.Startup;
 /// passed leaves no trace, and a disk that is mounted late is used. Data is only ever renamed, and only after the peers have a place for the member.
 /// </para>
 /// <para>
-/// Two things happen outside. A machine of <c>tenet init</c> gets its verdict first, because a superseded machine must not open its data; a later
-/// verdict stops the member as a signal does. And the supervisor in <c>Tenet.Hosting</c> repeats a start that ends with
+/// Three things happen outside. A machine of <c>tenet init</c> gets its verdict first, because a superseded machine must not open its data. If its whole
+/// cluster was off, it also waits for a call from a successor after the loops run, and before it is ready (<see cref="IPlanSource.BeforeServingAsync"/>).
+/// A verdict then, or later, stops the member as a signal does. And the supervisor in <c>Tenet.Hosting</c> repeats a start that ends with
 /// <see cref="StartOutcome.Restart"/>.
 /// </para>
 /// </remarks>
