@@ -6,27 +6,9 @@ on:
 permissions:
   contents: read
 jobs:
-  areas:
-    runs-on: ubuntu-24.04
-    outputs:
-      list: ${{ steps.read.outputs.list }}
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - id: read
-        run: echo "list=$(./dev jobs | jq -Rnc '[inputs | split("\t") | select(.[1] == "long")[2]] | unique')" >>"$GITHUB_OUTPUT"
-  # Contributors run only the long jobs of the area that they change. All jobs together would exceed one machine's time limit.
+  # Contributors run only the long jobs of the area that they change.
   long:
-    needs: areas
-    strategy:
-      fail-fast: false
-      matrix:
-        area: ${{ fromJSON(needs.areas.outputs.list) }}
-    uses: ./.github/workflows/test.yml
-    with:
-      name: long-${{ matrix.area }}
-      command: ./dev tools && ./dev long ${{ matrix.area }}
+    uses: ./.github/workflows/long.yml
   # Each night has other seeds. A failure prints the command that repeats it.
   simulator:
     uses: ./.github/workflows/test.yml

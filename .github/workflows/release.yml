@@ -12,10 +12,7 @@ jobs:
       name: gate
       command: .ci/run
   long:
-    uses: ./.github/workflows/test.yml
-    with:
-      name: long
-      command: ./dev tools && ./dev long --fresh
+    uses: ./.github/workflows/long.yml
   platforms:
     uses: ./.github/workflows/platforms.yml
   build:
@@ -67,7 +64,7 @@ jobs:
           prerelease=$([[ $GITHUB_REF_NAME == *-* ]] && echo true || echo false)
           # The job may run again after a later step has failed.
           gh release view "$GITHUB_REF_NAME" >/dev/null ||
-            gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" --notes "CHANGELOG.md says what has changed." SHA256SUMS "${files[@]}"
+            gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" --notes "CHANGELOG.md leads to the notes of this release." SHA256SUMS "${files[@]}"
       - uses: actions/setup-dotnet@v5
         if: vars.NUGET_SOURCE
         with:
