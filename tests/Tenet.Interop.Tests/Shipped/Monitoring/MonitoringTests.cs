@@ -44,7 +44,7 @@ public sealed partial class MonitoringTests
     {
         await Host.RunAsync("promtool", "test", "rules", ShippedFiles.PathOf(Cases));
         Assert.All(Alerts, alert => Assert.Contains($"- name: {alert["alert"]}\n", ShippedFiles.Text(Cases)));
-        Assert.All(Alerts, alert => Assert.Contains($"| {alert["alert"]} |", ShippedFiles.Text("docs/operations/alerts.md")));
+        Assert.All(Alerts, alert => Assert.Contains($"**{alert["alert"]}**", ShippedFiles.Text("docs/operations/status.md")));
     }
 
     [PrometheusFact]
