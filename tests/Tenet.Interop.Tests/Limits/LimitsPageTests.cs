@@ -1,6 +1,6 @@
 namespace Tenet.Interop.Tests.Limits;
 
-/// <summary>Every row of docs/operations/limits.md has a test.</summary>
+/// <summary>Every row of docs/operations/limits.md has a test, and so has every bound in docs/reference/memory.md.</summary>
 public sealed class LimitsPageTests
 {
     /// <summary>
@@ -39,26 +39,26 @@ public sealed class LimitsPageTests
         ("Memory", "memory that clients hold: requests, answers, watchers, connections", "MemoryTests.Unread_answers_beyond_the_budget_end_and_a_modest_caller_keeps_its_own"),
         ("Memory", "memory that clients hold: requests, answers, watchers, connections", "MemoryTests.Requests_that_stall_beyond_the_budget_end_and_a_whole_one_gets_its_turn"),
         ("Memory", "memory of clients at which any call can be shed", "MemoryTests.Small_calls_of_the_largest_holder_end_too_at_a_quarter_above_the_budget"),
-        ("Memory", "slots of client connections: 64 KiB with TLS, 40 KiB without",
+        ("Memory", "slots of client connections (`tenet_memory_connections_max_bytes`)",
             "AdmissionRuleTests.As_many_get_in_as_the_page_of_limits_says_and_as_many_again_after_they_have_left"),
         ("Memory", "open connections after the key index has grown", "AdmissionRuleTests.Only_a_key_index_that_grows_far_into_their_memory_closes_the_newest_connections"),
         ("Memory", "connections beyond the slots", "FullServerTests.A_crowd_gets_no_handshake_while_a_health_check_does_and_who_is_in_is_served"),
         ("Memory", "connections beyond the slots", "FullServerTests.A_newcomer_makes_short_calls_and_watches_only_when_a_slot_is_free"),
-        ("Memory", "key index, leases and users", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
-        ("Memory", "key index, leases and users", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
-        ("Memory", "deleted keys until their compaction: about 80 bytes each", "WayOutTests.Deletions_stay_below_the_ceiling_also_when_they_come_at_once"),
+        ("Memory", "key index, leases and users (`tenet_memory_state_max_bytes`)", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
+        ("Memory", "key index, leases and users (`tenet_memory_state_max_bytes`)", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
+        ("Memory", "deleted keys until their compaction", "WayOutTests.Deletions_stay_below_the_ceiling_also_when_they_come_at_once"),
         ("Memory", "stored data at a start", "WayOutTests.The_estimate_for_a_start_covers_what_the_data_needs"),
         ("Disk", "bytes in use of the database", "WayOutTests.A_full_disk_refuses_new_data_and_takes_the_steps_that_free_it"),
         ("Disk", "free space", "ClusterDiskTests.Without_a_majority_that_has_space_the_alarm_stops_writes_and_all_stay_ready"),
         ("Disk", "the log", "WayOutTests.The_log_is_purged_as_fast_as_it_is_written_and_the_short_history_is_reported"),
         ("Disk", "the log", "WayOutTests.A_log_that_must_stay_refuses_writes_before_its_disk_ends"),
         ("Memory", "keys of one lease", "GrowthTests.A_lease_takes_no_more_keys_than_its_revocation_can_delete"),
-        ("Memory", "fields of one request: 192 bytes each, about four for an operation", "RequestMemoryTests.A_request_with_too_many_fields_is_refused_before_it_is_decoded"),
-        ("Memory", "fields of one request: 192 bytes each, about four for an operation", "RequestMemoryTests.Many_large_nested_transactions_at_once_are_served_or_told_to_retry"),
-        ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
-        ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_deletion_of_760_000_keys_is_refused_and_one_of_710_000_is_carried_out"),
-        ("Memory", "deletion of a role: about 800 bytes for each of its users", "WayOutTests.A_role_with_too_many_users_is_deleted_after_some_have_lost_it"),
-        ("Memory", "a range without a limit that is not sorted by key: 48 bytes for each key", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
+        ("Memory", "decoded fields of one request", "RequestMemoryTests.A_request_with_too_many_fields_is_refused_before_it_is_decoded"),
+        ("Memory", "decoded fields of one request", "RequestMemoryTests.Many_large_nested_transactions_at_once_are_served_or_told_to_retry"),
+        ("Memory", "one deletion or transaction", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
+        ("Memory", "one deletion or transaction", "GrowthTests.A_deletion_of_760_000_keys_is_refused_and_one_of_710_000_is_carried_out"),
+        ("Memory", "deletion of a role", "WayOutTests.A_role_with_too_many_users_is_deleted_after_some_have_lost_it"),
+        ("Memory", "a range without a limit that is not sorted by key", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "entries that wait to be applied", "FloodTests.Writes_that_are_given_up_at_a_leader_without_a_majority_do_not_end_it"),
         ("Memory", "entries that wait to be applied", "MemoryPlanTests.A_crowded_log_takes_only_small_requests"),
         ("Memory", "entries that are kept for slow followers", "FloodTests.Large_writes_at_all_members_beside_a_frozen_one_end_none"),
@@ -66,8 +66,8 @@ public sealed class LimitsPageTests
         ("Memory", "entries that are kept for slow followers", "LogTailTests.The_log_in_memory_is_bounded_in_entries_and_in_bytes"),
         ("Memory", "entries that are kept for slow followers", "SnapshotTests.A_follower_behind_the_log_gets_the_database_and_follows_from_there"),
         ("Memory", "an answer with gzip", "MemoryTests.An_answer_is_compressed_only_up_to_a_quarter_of_the_budget"),
-        ("Memory", "time that a compaction waits for an answer", "MemoryTests.A_compaction_cuts_off_an_answer_that_is_not_read"),
-        ("Memory", "growth of the database during a client's snapshot", "GrowthTests.A_snapshot_that_is_not_read_is_cut_off_before_the_quota_is_reached"),
+        ("Slow readers", "time that a compaction waits for an answer", "MemoryTests.A_compaction_cuts_off_an_answer_that_is_not_read"),
+        ("Slow readers", "growth of the database during a client's snapshot", "GrowthTests.A_snapshot_that_is_not_read_is_cut_off_before_the_quota_is_reached"),
 
         ("Leases", "revocations of expired leases under way", "LeaseStormTests.A_slow_apply_loop_gets_one_batch_at_a_time"),
         ("Leases", "revocations of expired leases under way", "LeaseStormTests.Batches_shrink_when_revocations_take_long_to_apply"),
@@ -117,7 +117,7 @@ public sealed class LimitsPageTests
     [Fact]
     public void Every_row_has_an_entry_and_every_entry_a_row()
     {
-        (string, string)[] rows = [.. Rows()];
+        (string, string)[] rows = [.. Rows(), .. MemoryRows()];
         (string, string)[] named = [.. Entries.Select(static entry => (entry.Section, entry.Row))];
         Assert.Equal(rows, rows.Distinct());
         Assert.Empty(rows.Except(named));
@@ -127,18 +127,15 @@ public sealed class LimitsPageTests
     [Fact]
     public void Every_entry_names_a_test_that_exists() => Assert.All(Entries, static entry => Assert.True(SourceTree.HasTest(entry.Test), $"there is no test {entry.Test}"));
 
-    private static IEnumerable<(string Section, string Row)> Rows()
-    {
-        string section = "";
-        bool isInTable = false;
-        foreach (string line in File.ReadLines(Path.Combine(SourceTree.Root, "docs/operations/limits.md")))
-        {
-            if (line.StartsWith("## ", StringComparison.Ordinal))
-                section = line[3..];
-            if (isInTable && line.StartsWith('|'))
-                yield return (section, line.Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)[0]);
-            else
-                isInTable = line.StartsWith("|-", StringComparison.Ordinal);
-        }
-    }
+    private static IEnumerable<(string Section, string Row)> Rows() =>
+        Read("docs/operations/limits.md").Split("\n## ").SelectMany(static section => RowsOf(section, "| ").Select(row => (section.Split('\n')[0], row)));
+
+    private static IEnumerable<(string Section, string Row)> MemoryRows() => RowsOf(Read("docs/reference/memory.md"), "| what | bound |").Select(static row => ("Memory", row));
+
+    private static IEnumerable<string> RowsOf(string text, string head) => text.Split("\n\n")
+        .Where(block => block.StartsWith(head, StringComparison.Ordinal))
+        .SelectMany(static table => table.TrimEnd().Split('\n').Skip(2))
+        .Select(static row => row.Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)[0]);
+
+    private static string Read(string page) => File.ReadAllText(Path.Combine(SourceTree.Root, page));
 }
