@@ -55,6 +55,10 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
         {
             BenchServer server = cluster.Members[await cluster.WaitInSyncAsync()];
             await Scenarios.FillAsync(server.Port, options.Scale.LargeKeys);
+
+            // A member refuses to make a copy until it has begun to write the archive. Its first copy and proof must not fall into the measured time.
+            if (name == With)
+                await WaitForProofAsync(archive);
             using PacedPuts puts = new(server.Port, PutsPerSecond, options.Scale.Keys);
             await Task.Delay(options.Scale.Rest);
             TimeSpan before = server.ProcessorTime;
@@ -82,10 +86,16 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
 
         // These messages are like those of the call: one is empty, and the other begins with a header.
         _ = await calls.CallAsync("/tenetpb.Backup/Copy", new DefragmentRequest(), DefragmentResponse.Parser, MaxWait) ?? throw new InvalidOperationException("the leader has made no copy");
-        while (Proofs(archive).Length == 0)
-            await Task.Delay(Stopwatch.GetElapsedTime(began) < MaxWait ? 100 : throw new InvalidOperationException("the leader has made no proof"));
+        await WaitForProofAsync(archive);
         TimeSpan taken = Stopwatch.GetElapsedTime(began);
         _table.Add(With, "a copy and a restore test take", "s", taken.TotalSeconds, 0, moreIsBetter: false);
+    }
+
+    private static async Task WaitForProofAsync(string archive)
+    {
+        long began = Stopwatch.GetTimestamp();
+        while (Proofs(archive).Length == 0)
+            await Task.Delay(Stopwatch.GetElapsedTime(began) < MaxWait ? 100 : throw new InvalidOperationException("the leader has made no proof"));
     }
 
     private static string[] Proofs(string archive) => [.. Directory.EnumerateDirectories(archive, "proof", SearchOption.AllDirectories).SelectMany(static each => Directory.GetFiles(each, "*Z"))];
