@@ -75,6 +75,9 @@ public sealed class ManyCallsTests
         });
         VirtualClock clock = new();
         await using TenetClient client = new(new TenetClientOptions { Endpoints = [server.Endpoint] }.On(clock));
+
+        // This put names the first connection. The first of many may arrive on the second, because the client's own calls count towards opening it.
+        await client.Kv.PutAsync("first", "");
         await MakeManyAsync(client);
 
         using CancellationTokenSource stop = new();
