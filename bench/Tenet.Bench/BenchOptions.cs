@@ -11,7 +11,7 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|latency|kubernetes|large|fleet|rotation|audit|single|cluster|failover|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload|all|chart] [options]
+        usage: ./dev bench [NAME] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           latency          puts and gets at 200/s on volumes like a cloud's, beside their floor; run it as root; --members 1 or 3, --value-bytes 2000 or 15000
