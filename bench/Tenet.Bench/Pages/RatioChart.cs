@@ -31,7 +31,7 @@ internal static class RatioChart
             Add($"""<rect x="{Left}" y="{y + 17}" width="{Unit}" height="14" fill="#e4e7eb"/>""");
             Add($"""<rect x="{Left}" y="{y + 17}" width="{length:F0}" height="14" fill="{(ratio <= 1 ? "#1f6fb2" : "#c2570c")}"/>""");
             Add($"""<path d="M{Left + Unit} {y + 15}v18" stroke="#222"/>""");
-            Add($"""<text x="{Left + length + 6:F0}" y="{y + 29}" font-weight="bold">{ratio:F2}</text>""");
+            Add($"""<text x="{Left + Math.Max(length, Unit) + 6:F0}" y="{y + 29}" font-weight="bold">{ratio:F2}</text>""");
         }
 
         return svg.Append("</svg>\n").ToString();
