@@ -162,6 +162,10 @@ internal sealed class Session : IAsyncDisposable
         // In etcdctl's commands, only the warning has the cause.
         if (_isEtcdctls && !WritesWarnings && ConnectionFault.Of(exception) is not null)
             Console.Error.Line($"warning: {Explain(exception)}");
+
+        // etcdctl's error is the same for a write that was never sent.
+        if (_isEtcdctls && exception is OutcomeUnknownException and not AnswerLostException)
+            Console.Error.Line("warning: the write may have been applied, or may still be. Running the command again could apply it twice");
         return IsConnecting(exception) ? new(ExitCode.BadConnection, text, exception) : new(exitCode, wrap?.Invoke(text) ?? text, exception);
     }
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Tests.Undoing;
+using Tenet.Protocol.Errors;
 
 namespace Tenet.Ctl.Tests.Connecting;
 
@@ -80,6 +81,28 @@ public sealed class FailedConnectionTests
             Assert.Equal(1, code);
             Assert.Matches("""^\{"level":"warn".*retrying of unary invoker failed.*\}\nError: context deadline exceeded\n$""", error);
         }
+    }
+
+    [Fact]
+    public async Task Only_a_write_that_was_sent_and_not_answered_may_have_been_applied()
+    {
+        const string Unknown = "warning: the write may have been applied";
+        await using Stage stage = await Stage.StartAsync();
+        await stage.RelayAsync();
+        stage.AroundTxn = static async send =>
+        {
+            await send();
+            throw EtcdErrors.Timeout.ToException();
+        };
+
+        Task<ToolRun> TxnAsync(string lines) => stage.RunAsync("txn", () => Task.FromResult(lines));
+
+        ToolRun lost = (await TxnAsync("\nput /a/1 v\n\n\n")).Says(1, Unknown);
+        Assert.EndsWith("Error: etcdserver: request timed out\n", lost.Error, StringComparison.Ordinal);
+        Assert.Equal(["/a/1=v"], await stage.KeysAsync());
+
+        stage.AroundTxn = static _ => throw EtcdErrors.PermissionDenied.ToException();
+        Assert.DoesNotContain(Unknown, (await TxnAsync("\nput /a/2 v\n\n\n")).Says(1, "permission denied").Error, StringComparison.Ordinal);
     }
 
     [Fact]
