@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Installs what a whole build needs beside the SDK: a linker for the native programs, and Node.js for the console's editor and charts.
+# Installs a linker for the native programs, and checks for Node.js, which bundles the console's editor and charts. Debian's Node.js is too old.
 set -euo pipefail
 # shellcheck source=eng/debian.sh
 source "$(dirname "$0")/debian.sh"
 debian_install gcc libc6-dev
-command -v npm >/dev/null || debian_install nodejs npm
+node_major=$(node -p 'parseInt(process.versions.node)' 2>/dev/null) || node_major=0
+((node_major >= 26)) || { echo 'get-compilers: install Node.js 26 or newer with npm, and put it into PATH' >&2; exit 1; }

@@ -20,9 +20,11 @@ if [[ ! -d $dir/tenetctl ]]; then
   trap 'rm -rf "$work"' EXIT
   mkdir "$work/source" "$work/built"
   git archive "$commit" | tar -x -C "$work/source"
+  # A release may name an older SDK and runtime than this machine has. Today's SDK builds it, and RollForward lets today's runtime run it.
+  cp global.json "$work/source"
   # Build servers would inherit the lock and keep it.
   (cd "$work/source" && dotnet pack packaging/packages.proj -o "$work/built/packages" -v q \
-    -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:TenetAllFrameworks=false) >&2 9>&-
+    -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:TenetAllFrameworks=false -p:RollForward=Major) >&2 9>&-
   for program in tenet tenetctl tenetutl; do cp -r "$work/source/artifacts/bin/$program/release" "$work/built/$program"; done
   cp -r "$work/source/tests/Tenet.Samples.Tests/Programs" "$work/built/programs"
   rm -rf "$dir"

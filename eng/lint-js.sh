@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks JavaScript: all of it with ESLint, and all but tests with tsc, which reads the types in JSDoc comments. Needs Node.js 20.19 and npm.
+# Checks JavaScript: all of it with ESLint, and all but tests with tsc, which reads the types in JSDoc comments. Needs Node.js 26 and npm.
 #   usage: eng/lint-js.sh [FILE ...]      (default: every file, committed or not)
 set -euo pipefail
 named=()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the client's tests on .NET 8 and 9, against a member that runs on .NET 10. It is a job of ./dev long.
+# Runs the client's tests on .NET 8 and 9, against a member that runs on .NET 11. It is a job of ./dev long.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 frameworks=(net8.0 net9.0)

@@ -18,6 +18,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: src/Tenet.Console/package.json
       - run: ./dev docs
         env:
           TENET_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}

@@ -26,5 +26,8 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: src/Tenet.Console/package.json
       - run: for program in tenet tenetctl tenetutl; do dotnet publish "apps/$program" -c Release -r ${{ matrix.platform }} -o artifacts/programs; done
       - run: eng/smoke.sh artifacts/programs

@@ -23,7 +23,7 @@ jobs:
       # The tests make namespaces and mounts. Overlay mounts need directories that are not on an overlay themselves.
       options: --privileged --init --volume /tmp
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl gcc git libc6-dev libicu76 nodejs npm gcc-aarch64-linux-gnu libc6-dev-arm64-cross rpm
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl gcc git libc6-dev libicu76 libatomic1 gcc-aarch64-linux-gnu libc6-dev-arm64-cross rpm
       - uses: actions/checkout@v5
         with:
           # The version and the tests of upgrades need the history.
@@ -68,7 +68,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         if: vars.NUGET_SOURCE
         with:
-          dotnet-version: "10.0"
+          dotnet-version: "11.0"
       - name: NuGet packages
         if: vars.NUGET_SOURCE
         env:

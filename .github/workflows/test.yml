@@ -16,7 +16,7 @@ jobs:
       # The tests make namespaces and mounts. Overlay mounts need directories that are not on an overlay themselves.
       options: --privileged --init --volume /tmp
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl gcc git libc6-dev libicu76 nodejs npm
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl gcc git libc6-dev libicu76 libatomic1
       - uses: actions/checkout@v5
         with:
           # The version and the tests of upgrades need the history.

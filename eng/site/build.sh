@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [[ $* == '' || $* == --serve ]] || { echo 'usage: ./dev docs [--serve]' >&2; exit 2; }
-command -v node >/dev/null || { echo 'docs: this needs Node.js 20.19 or newer' >&2; exit 2; }
+command -v node >/dev/null || { echo 'docs: this needs Node.js 26 or newer' >&2; exit 2; }
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 docfx() { dotnet tool exec docfx@2.81.0 --yes -- "$@"; }
 work=artifacts/site-work site=artifacts/site

@@ -134,7 +134,7 @@ public sealed class GrpcServer : IAsyncDisposable
         Task closing = _kestrel.StopAsync(linger.Token);
         Task allGone = Task.WhenAll(closing, _callers.AllGone);
         while (!allGone.IsCompleted && !timeout.IsCancellationRequested && _callers.CallCount > 0)
-            await Task.WhenAny(allGone, Task.Delay(OpenCallsPoll));
+            await allGone.WaitAsync(OpenCallsPoll).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // After a GOAWAY, callers close a connection when their last call has ended. The server does not wait for those that do not.
         if (!timeout.IsCancellationRequested)
             linger.CancelAfter(LingerMax);

@@ -7,7 +7,7 @@ namespace Tenet.Client.Tests;
 public sealed class PublishedProgramTests
 {
     [Theory]
-    [InlineData("net10.0", "PublishAot")]
+    [InlineData("net11.0", "PublishAot")]
     [InlineData("net8.0", "PublishTrimmed")]
     [Trait("Run", "Long")]
     public async Task A_published_program_works(string framework, string kind)

@@ -37,7 +37,7 @@ public sealed class LiveTests(Browser browser)
         await window.SeesAsync("2 changes");
         IDownload file = await window.Page.RunAndWaitForDownloadAsync(() => window.Button("Export").ClickAsync());
         string[] lines = await File.ReadAllLinesAsync(await file.PathAsync());
-        Assert.Equal(["created", "deleted"], lines.Select(line => JsonDocument.Parse(line).RootElement.GetProperty("what").GetString()));
+        Assert.Equal(["created", "deleted"], lines.Select(line => JsonElement.Parse(line).GetProperty("what").GetString()));
     }
 
     [BrowserFact]

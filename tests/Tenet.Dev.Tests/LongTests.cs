@@ -92,7 +92,7 @@ public sealed class LongTests
     [InlineData("rm docs/page.txt", "B")]
     [InlineData("touch README.md", "")]
     [InlineData("touch unknown", "")]
-    [InlineData("echo 1 >tests/Tenet.C.Tests/New.cs", "C")]
+    [InlineData("mkdir tests/Tenet.C.Tests; echo 1 >tests/Tenet.C.Tests/New.cs", "C")]
     [InlineData("echo 1 >tests/Tenet.A.Tests/Linked.cs", "")]
     [InlineData("echo 1 >global.json", "ABC")]
     public async Task A_changed_file_chooses_the_jobs_of_its_area_that_read_it(string change, string ran)

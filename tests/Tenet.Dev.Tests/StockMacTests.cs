@@ -32,7 +32,7 @@ public sealed class StockMacTests
     public async Task Without_the_SDK_it_says_so(string verb)
     {
         using Checkout checkout = await Checkout.CreateAsync();
-        Assert.Equal(new Shell(2, "dev: dotnet is not in PATH. Install the .NET 10 SDK"), await checkout.RunAsync($"PATH=/none /bin/dash dev {verb}"));
+        Assert.Equal(new Shell(2, "dev: dotnet is not in PATH. Install the .NET 11 SDK"), await checkout.RunAsync($"PATH=/none /bin/dash dev {verb}"));
     }
 
     [LinuxTheory]

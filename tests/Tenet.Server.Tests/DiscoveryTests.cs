@@ -6,6 +6,7 @@ using Tenet.Server.Bootstrap;
 using Tenet.Server.Peers;
 using Tenet.Server.Tests.Support;
 using Tenet.State.Members;
+using SrvRecord = Tenet.Server.Bootstrap.SrvRecord;
 
 namespace Tenet.Server.Tests;
 

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using Tenet.Foundation.Logging;
 using Tenet.Transport.Listening;
 using Tenet.Transport.Tls;
+using TlsSession = Tenet.Transport.Tls.TlsSession;
 
 namespace Tenet.Transport.Tests;
 

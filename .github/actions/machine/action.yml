@@ -6,6 +6,9 @@ runs:
     - uses: actions/setup-dotnet@v5
       with:
         global-json-file: global.json
+    - uses: actions/setup-node@v6
+      with:
+        node-version-file: src/Tenet.Console/package.json
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

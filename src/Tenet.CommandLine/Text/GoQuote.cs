@@ -65,7 +65,7 @@ public static class GoQuote
             '\t' => quoted.Append("\\t"),
             '\v' => quoted.Append("\\v"),
             < ' ' or 0x7f => quoted.Append("\\x").Append(rune.Value.ToString("x2", CultureInfo.InvariantCulture)),
-            _ when IsPrintable(rune) => quoted.Append(rune.ToString()),
+            _ when IsPrintable(rune) => quoted.Append(rune),
             < 0x10000 => quoted.Append("\\u").Append(rune.Value.ToString("x4", CultureInfo.InvariantCulture)),
             _ => quoted.Append("\\U").Append(rune.Value.ToString("x8", CultureInfo.InvariantCulture)),
         };

@@ -29,7 +29,7 @@ internal sealed class AnswerLines(Stream output, CancellationTokenSource ended) 
     {
         try
         {
-            while (await Task.WhenAny(work, Task.Delay(ProgressInterval)) != work)
+            while (!await EndsWithinAsync(work, ProgressInterval))
                 await WriteAsync("result", json => json.WriteString("progress", _progress), isUrgent: true);
         }
         catch
@@ -57,6 +57,12 @@ internal sealed class AnswerLines(Stream output, CancellationTokenSource ended) 
     });
 
     public void Dispose() => _writing.Dispose();
+
+    private static async Task<bool> EndsWithinAsync(Task work, TimeSpan limit)
+    {
+        await work.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return work.IsCompleted;
+    }
 
     private async Task WriteAsync(string name, Action<Utf8JsonWriter> fields, bool isUrgent)
     {

@@ -12,7 +12,11 @@ internal static class OpenSsl
     private static readonly string[] Names =
     [
         .. Environment.GetEnvironmentVariable("DOTNET_OPENSSL_VERSION_OVERRIDE") is { Length: > 0 } version ? [$"libssl.so.{version}"] : Array.Empty<string>(),
+#if NET11_0_OR_GREATER
+        "libssl.so.3", "libssl.so.1.1", "libssl.so.4",
+#else
         "libssl.so.3", "libssl.so.1.1", "libssl.so.1.0.2", "libssl.so.1.0.0", "libssl.so.10",
+#endif
     ];
 
     private static readonly Lazy<bool> Missing = new(static () => OperatingSystem.IsLinux() && !TryPrepare());

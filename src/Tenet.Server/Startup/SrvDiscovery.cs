@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Bootstrap;
+using SrvRecord = Tenet.Server.Bootstrap.SrvRecord;
 
 namespace Tenet.Server.Startup;
 

@@ -25,7 +25,7 @@ internal abstract class TestServer : IAsyncDisposable
 
     public static async Task<TestServer> StartAsync(ServerKind kind)
     {
-#if NET10_0_OR_GREATER
+#if NET11_0_OR_GREATER
         TestServer server = kind == ServerKind.Tenet ? new TenetServer() : new EtcdServer();
 #else
         TestServer server = new EtcdServer(kind == ServerKind.Tenet ? Path.Combine(SourceTree.Root, "artifacts", "bin", "tenet", "release", "tenet") : "etcd");

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;

@@ -14,7 +14,7 @@ using Tenet.State.Apply;
 using Tenet.State.Members;
 using Tenet.State.Mvcc;
 using Tenet.TestSupport.Mutation;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Fuzz.Targets;
 
@@ -26,14 +26,14 @@ internal sealed class CodecTarget : FuzzTarget
 {
     private static readonly (MessageDescriptor Type, Action<byte[]> Check)[] Codecs =
     [
-        (Pb.Message.Descriptor, CheckMessage),
-        (Pb.Message.Descriptor, CheckMessage),
-        (Pb.Entry.Descriptor, CheckEntry),
-        (Pb.HardState.Descriptor, CheckHardState),
-        (Pb.ConfState.Descriptor, CheckConfState),
-        (Pb.Snapshot.Descriptor, CheckSnapshot),
-        (Pb.ConfChange.Descriptor, CheckConfChange),
-        (Pb.ConfChangeV2.Descriptor, CheckConfChangeV2),
+        (Proto.Message.Descriptor, CheckMessage),
+        (Proto.Message.Descriptor, CheckMessage),
+        (Proto.Entry.Descriptor, CheckEntry),
+        (Proto.HardState.Descriptor, CheckHardState),
+        (Proto.ConfState.Descriptor, CheckConfState),
+        (Proto.Snapshot.Descriptor, CheckSnapshot),
+        (Proto.ConfChange.Descriptor, CheckConfChange),
+        (Proto.ConfChangeV2.Descriptor, CheckConfChangeV2),
         (KeyValue.Descriptor, CheckKeyValue),
         (InternalRaftRequest.Descriptor, CheckEntryData),
         (Request.Descriptor, CheckEntryData),
@@ -67,7 +67,7 @@ internal sealed class CodecTarget : FuzzTarget
 
     private static void CheckMessage(byte[] bytes)
     {
-        if (Taken(RaftCodec.ReadMessage, bytes) is not { } message || Expected(Pb.Message.Parser, bytes) is not { } expected)
+        if (Taken(RaftCodec.ReadMessage, bytes) is not { } message || Expected(Proto.Message.Parser, bytes) is not { } expected)
             return;
         Same(bytes, "to and from", (expected.To, expected.From), (message.To, message.From));
         switch (message)
@@ -90,12 +90,12 @@ internal sealed class CodecTarget : FuzzTarget
         byte[] again = RaftCodec.ToBytes(message);
         Same(bytes, "written size", again.Length, RaftCodec.SizeOf(message));
         Same(bytes, "written again", Convert.ToHexString(again), Convert.ToHexString(RaftCodec.ToBytes(RaftCodec.ReadMessage(again))));
-        _ = Pb.Message.Parser.ParseFrom(again);
+        _ = Proto.Message.Parser.ParseFrom(again);
     }
 
     private static void CheckEntry(byte[] bytes)
     {
-        if (Taken(static b => (Entry?)RaftCodec.ReadEntry(b), bytes) is not { } entry || Expected(Pb.Entry.Parser, bytes) is not { } expected)
+        if (Taken(static b => (Entry?)RaftCodec.ReadEntry(b), bytes) is not { } entry || Expected(Proto.Entry.Parser, bytes) is not { } expected)
             return;
         Same(bytes, "entry", (expected.Term, expected.Index), (entry.Term, entry.Index));
         Same(bytes, "data", Convert.ToHexString(expected.Data.Span), Convert.ToHexString(entry.Data.Span));
@@ -104,32 +104,32 @@ internal sealed class CodecTarget : FuzzTarget
             Same(bytes, "written", Convert.ToHexString(Known(expected).ToByteArray()), Convert.ToHexString(RaftCodec.ToBytes(entry)));
     }
 
-    private static Pb.Entry Known(Pb.Entry entry) => Pb.Entry.Parser.WithDiscardUnknownFields(true).ParseFrom(entry.ToByteArray());
+    private static Proto.Entry Known(Proto.Entry entry) => Proto.Entry.Parser.WithDiscardUnknownFields(true).ParseFrom(entry.ToByteArray());
 
     private static void CheckHardState(byte[] bytes)
     {
-        if (Taken(static b => (HardState?)RaftCodec.ReadHardState(b), bytes) is { } state && Expected(Pb.HardState.Parser, bytes) is { } expected)
+        if (Taken(static b => (HardState?)RaftCodec.ReadHardState(b), bytes) is { } state && Expected(Proto.HardState.Parser, bytes) is { } expected)
             Same(bytes, "hard state", (expected.Term, expected.Vote, expected.Commit), (state.Term, state.Vote, state.Commit));
     }
 
     private static void CheckConfState(byte[] bytes)
     {
-        if (Taken(RaftCodec.ReadConfState, bytes) is { } state && Expected(Pb.ConfState.Parser, bytes) is { } expected)
+        if (Taken(RaftCodec.ReadConfState, bytes) is { } state && Expected(Proto.ConfState.Parser, bytes) is { } expected)
             Same(bytes, "membership", Text(expected), state.ToString());
     }
 
     private static void CheckSnapshot(byte[] bytes)
     {
-        if (Taken(RaftCodec.ReadSnapshot, bytes) is not { } snapshot || Expected(Pb.Snapshot.Parser, bytes) is not { } expected)
+        if (Taken(RaftCodec.ReadSnapshot, bytes) is not { } snapshot || Expected(Proto.Snapshot.Parser, bytes) is not { } expected)
             return;
         Same(bytes, "snapshot", (expected.Metadata?.Index ?? 0, expected.Metadata?.Term ?? 0), (snapshot.Index, snapshot.Term));
-        Same(bytes, "membership", Text(expected.Metadata?.ConfState ?? new Pb.ConfState()), snapshot.ConfState.ToString());
+        Same(bytes, "membership", Text(expected.Metadata?.ConfState ?? new Proto.ConfState()), snapshot.ConfState.ToString());
         Same(bytes, "data", Convert.ToHexString(expected.Data.Span), Convert.ToHexString(snapshot.Data.Span));
     }
 
     private static void CheckConfChange(byte[] bytes)
     {
-        if (Taken(RaftCodec.ReadConfChange, bytes) is not { } change || Expected(Pb.ConfChange.Parser, bytes) is not { } expected)
+        if (Taken(RaftCodec.ReadConfChange, bytes) is not { } change || Expected(Proto.ConfChange.Parser, bytes) is not { } expected)
             return;
         Same(bytes, "change", (expected.NodeId, expected.HasId ? expected.Id : (ulong?)null), (change.NodeId, change.Id));
         Same(bytes, "context", Convert.ToHexString(expected.Context.Span), Convert.ToHexString(change.Context.Span));
@@ -137,7 +137,7 @@ internal sealed class CodecTarget : FuzzTarget
 
     private static void CheckConfChangeV2(byte[] bytes)
     {
-        if (Taken(RaftCodec.ReadConfChangeV2, bytes) is not { } change || Expected(Pb.ConfChangeV2.Parser, bytes) is not { } expected)
+        if (Taken(RaftCodec.ReadConfChangeV2, bytes) is not { } change || Expected(Proto.ConfChangeV2.Parser, bytes) is not { } expected)
             return;
         Same(bytes, "nodes", string.Join(' ', expected.Changes.Select(static one => one.NodeId)), string.Join(' ', change.Changes.Select(static one => one.NodeId)));
         Same(bytes, "context", Convert.ToHexString(expected.Context.Span), Convert.ToHexString(change.Context.Span));
@@ -228,13 +228,13 @@ internal sealed class CodecTarget : FuzzTarget
         }
         catch (InvalidProtocolBufferException refused)
         {
-            if (typeof(T) == typeof(Pb.Message))
+            if (typeof(T) == typeof(Proto.Message))
                 return null;
             throw FuzzFailedException.Of("the generated code refuses it", bytes, refused);
         }
     }
 
-    private static string Text(Pb.ConfState state) =>
+    private static string Text(Proto.ConfState state) =>
         new ConfState([.. state.Voters], [.. state.Learners], [.. state.VotersOutgoing], [.. state.LearnersNext], state.AutoLeave).ToString();
 
     private static void Same<T>(byte[] bytes, string what, T expected, T found)

@@ -4,7 +4,7 @@ using Tenet.Peer.Framing;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.TestSupport.Mutation;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Fuzz.Targets;
 
@@ -64,8 +64,8 @@ internal sealed class PeerFrameTarget : FuzzTarget
         {
             if (kind == StreamKind.Message)
             {
-                Pb.Message made = (Pb.Message)MessageGenerator.Make(random, Pb.Message.Descriptor);
-                if (made.Type is Pb.MessageType.MsgApp || Read(made.ToByteArray()) is not { } message)
+                Proto.Message made = (Proto.Message)MessageGenerator.Make(random, Proto.Message.Descriptor);
+                if (made.Type is Proto.MessageType.MsgApp || Read(made.ToByteArray()) is not { } message)
                     continue;
                 messages.Add(message);
                 continue;

@@ -12,7 +12,7 @@ using Tenet.Protocol.Leasepb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.TestSupport.Http2;
 using Tenet.TestSupport.Mutation;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Fuzz.Targets;
 
@@ -26,7 +26,7 @@ internal sealed class PeerPortTarget : FuzzTarget
 
     private static readonly (string Line, Func<SeededRandom, byte[]> Body)[] Requests =
     [
-        ("POST /raft", static random => Message(random, Pb.Message.Descriptor)),
+        ("POST /raft", static random => Message(random, Proto.Message.Descriptor)),
         ("POST /raft/snapshot", Snapshot),
         ("POST /leases", static random => Message(random, LeaseKeepAliveRequest.Descriptor)),
         ("POST /leases/internal", static random => Message(random, LeaseInternalRequest.Descriptor)),
@@ -88,9 +88,9 @@ internal sealed class PeerPortTarget : FuzzTarget
 
     private static byte[] Snapshot(SeededRandom random)
     {
-        Pb.Message made = (Pb.Message)MessageGenerator.Make(random, Pb.Message.Descriptor);
+        Proto.Message made = (Proto.Message)MessageGenerator.Make(random, Proto.Message.Descriptor);
         if (random.Chance(0.8))
-            made.Type = Pb.MessageType.MsgSnap;
+            made.Type = Proto.MessageType.MsgSnap;
         byte[] message = made.ToByteArray();
         if (random.Chance(0.5))
             message = WireMutator.Damage(random, message);

@@ -5,7 +5,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Raft;
 using Tenet.TestSupport.Mutation;
 using Tenet.Wal;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Fuzz.Targets;
 
@@ -27,7 +27,7 @@ internal sealed class SnapshotFileTarget : FuzzTarget
         disk.CreateDirectory(Folder);
         SnapshotFiles files = new(disk, Folder);
         Snapshot older = new(5, 2, new ConfState([1, 2, 3], [4]), "older"u8.ToArray());
-        Snapshot newer = Tenet.Raft.Wire.RaftCodec.ReadSnapshot(((Pb.Snapshot)MessageGenerator.Make(random, Pb.Snapshot.Descriptor)).ToByteArray());
+        Snapshot newer = Tenet.Raft.Wire.RaftCodec.ReadSnapshot(((Proto.Snapshot)MessageGenerator.Make(random, Proto.Snapshot.Descriptor)).ToByteArray());
         newer = newer with { Index = 9, Term = 3 };
         files.Save(older);
         files.Save(newer);

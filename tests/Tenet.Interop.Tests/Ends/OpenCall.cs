@@ -134,7 +134,7 @@ internal sealed class OpenCall : IDisposable
             return $"{http}0 ";
         if (_lastLine[0] != '{')
             return $"{http}{_lastLine}";
-        JsonElement last = JsonDocument.Parse(_lastLine).RootElement;
+        JsonElement last = JsonElement.Parse(_lastLine);
         if (last.TryGetProperty("error", out JsonElement error) && error.ValueKind == JsonValueKind.Object)
             last = error;
         return last.TryGetProperty("code", out JsonElement code) ? $"{http}{code} {(last.TryGetProperty("message", out JsonElement text) ? text.GetString() : "")}" : $"{http}0 ";

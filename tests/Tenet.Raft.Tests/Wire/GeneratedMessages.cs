@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Raft.Tests.Wire;
 
@@ -9,19 +9,19 @@ namespace Tenet.Raft.Tests.Wire;
 /// </summary>
 internal static class GeneratedMessages
 {
-    public static readonly Pb.MessageType[] Kinds =
+    public static readonly Proto.MessageType[] Kinds =
     [
-        Pb.MessageType.MsgProp, Pb.MessageType.MsgApp, Pb.MessageType.MsgAppResp, Pb.MessageType.MsgVote, Pb.MessageType.MsgVoteResp,
-        Pb.MessageType.MsgSnap, Pb.MessageType.MsgHeartbeat, Pb.MessageType.MsgHeartbeatResp, Pb.MessageType.MsgTransferLeader,
-        Pb.MessageType.MsgTimeoutNow, Pb.MessageType.MsgReadIndex, Pb.MessageType.MsgReadIndexResp, Pb.MessageType.MsgPreVote,
-        Pb.MessageType.MsgPreVoteResp,
+        Proto.MessageType.MsgProp, Proto.MessageType.MsgApp, Proto.MessageType.MsgAppResp, Proto.MessageType.MsgVote, Proto.MessageType.MsgVoteResp,
+        Proto.MessageType.MsgSnap, Proto.MessageType.MsgHeartbeat, Proto.MessageType.MsgHeartbeatResp, Proto.MessageType.MsgTransferLeader,
+        Proto.MessageType.MsgTimeoutNow, Proto.MessageType.MsgReadIndex, Proto.MessageType.MsgReadIndexResp, Proto.MessageType.MsgPreVote,
+        Proto.MessageType.MsgPreVoteResp,
     ];
 
     /// <summary>A message with every field that any kind has, as 3.5 sends it, or with each left out at random.</summary>
-    public static Pb.Message Random(SeededRandom random, Pb.MessageType kind, bool everyField)
+    public static Proto.Message Random(SeededRandom random, Proto.MessageType kind, bool everyField)
     {
         bool Has() => everyField || random.Chance(0.7);
-        Pb.Message message = new() { Type = kind, To = Number(random), From = Number(random) };
+        Proto.Message message = new() { Type = kind, To = Number(random), From = Number(random) };
         if (Has())
             message.Term = Number(random);
         if (Has())
@@ -40,7 +40,7 @@ internal static class GeneratedMessages
             message.RejectHint = Number(random);
         if (Has())
             message.Context = random.Chance(0.3) ? ByteString.CopyFromUtf8("CampaignTransfer") : Bytes(random, 20);
-        if (kind == Pb.MessageType.MsgApp)
+        if (kind == Proto.MessageType.MsgApp)
         {
             for (int i = 0; i < message.Entries.Count; i++)
                 message.Entries[i].Index = unchecked(message.Index + 1 + (ulong)i);
@@ -52,12 +52,12 @@ internal static class GeneratedMessages
         return message;
     }
 
-    public static Pb.Entry Entry(SeededRandom random, bool everyField)
+    public static Proto.Entry Entry(SeededRandom random, bool everyField)
     {
         bool Has() => everyField || random.Chance(0.7);
-        Pb.Entry entry = new();
+        Proto.Entry entry = new();
         if (Has())
-            entry.Type = (Pb.EntryType)random.Next(3);
+            entry.Type = (Proto.EntryType)random.Next(3);
         if (Has())
             entry.Term = Number(random);
         if (Has())
@@ -67,9 +67,9 @@ internal static class GeneratedMessages
         return entry;
     }
 
-    public static Pb.ConfState ConfState(SeededRandom random, bool everyField)
+    public static Proto.ConfState ConfState(SeededRandom random, bool everyField)
     {
-        Pb.ConfState state = new();
+        Proto.ConfState state = new();
         foreach (var list in new[] { state.Voters, state.Learners, state.VotersOutgoing, state.LearnersNext })
         {
             for (int i = random.Next(4); i > 0; i--)
@@ -81,11 +81,11 @@ internal static class GeneratedMessages
         return state;
     }
 
-    public static Pb.Snapshot Snapshot(SeededRandom random, bool everyField)
+    public static Proto.Snapshot Snapshot(SeededRandom random, bool everyField)
     {
-        Pb.Snapshot snapshot = new()
+        Proto.Snapshot snapshot = new()
         {
-            Metadata = new Pb.SnapshotMetadata { ConfState = ConfState(random, everyField), Index = Number(random), Term = Number(random) },
+            Metadata = new Proto.SnapshotMetadata { ConfState = ConfState(random, everyField), Index = Number(random), Term = Number(random) },
         };
         if (random.Chance(0.5))
             snapshot.Data = ByteString.CopyFrom(Bytes(random, 200).ToByteArray().Append((byte)1).ToArray());
@@ -93,47 +93,47 @@ internal static class GeneratedMessages
     }
 
     /// <summary>The same message with the fields of docs/spec/consensus.md, 1.1.1, and no others.</summary>
-    public static Pb.Message Assigned(Pb.Message full)
+    public static Proto.Message Assigned(Proto.Message full)
     {
-        Pb.Message sparse = new() { Type = full.Type, To = full.To, From = full.From };
-        bool carriesTerm = full.Type is not (Pb.MessageType.MsgProp or Pb.MessageType.MsgReadIndex);
+        Proto.Message sparse = new() { Type = full.Type, To = full.To, From = full.From };
+        bool carriesTerm = full.Type is not (Proto.MessageType.MsgProp or Proto.MessageType.MsgReadIndex);
         if (carriesTerm)
             sparse.Term = full.Term;
         switch (full.Type)
         {
-            case Pb.MessageType.MsgProp:
+            case Proto.MessageType.MsgProp:
                 AddEntries(sparse, full);
                 break;
-            case Pb.MessageType.MsgReadIndex:
+            case Proto.MessageType.MsgReadIndex:
                 // Only Tenet assigns logTerm here (docs/spec/writes.md).
                 if (full.LogTerm > 0)
                     sparse.LogTerm = full.LogTerm;
                 AddEntries(sparse, full);
                 break;
-            case Pb.MessageType.MsgApp:
+            case Proto.MessageType.MsgApp:
                 (sparse.Index, sparse.LogTerm, sparse.Commit) = (full.Index, full.LogTerm, full.Commit);
                 AddEntries(sparse, full);
                 break;
-            case Pb.MessageType.MsgAppResp when full.Reject:
+            case Proto.MessageType.MsgAppResp when full.Reject:
                 (sparse.Index, sparse.LogTerm, sparse.Reject, sparse.RejectHint) = (full.Index, full.LogTerm, true, full.RejectHint);
                 break;
-            case Pb.MessageType.MsgAppResp when full.HasIndex:
+            case Proto.MessageType.MsgAppResp when full.HasIndex:
                 sparse.Index = full.Index;
                 break;
-            case Pb.MessageType.MsgVote:
-            case Pb.MessageType.MsgPreVote:
+            case Proto.MessageType.MsgVote:
+            case Proto.MessageType.MsgPreVote:
                 (sparse.Index, sparse.LogTerm) = (full.Index, full.LogTerm);
                 if (full.Context.ToStringUtf8() == "CampaignTransfer")
                     sparse.Context = full.Context;
                 break;
-            case Pb.MessageType.MsgVoteResp when full.Reject:
-            case Pb.MessageType.MsgPreVoteResp when full.Reject:
+            case Proto.MessageType.MsgVoteResp when full.Reject:
+            case Proto.MessageType.MsgPreVoteResp when full.Reject:
                 sparse.Reject = true;
                 break;
-            case Pb.MessageType.MsgSnap:
+            case Proto.MessageType.MsgSnap:
                 sparse.Snapshot = Assigned(full.Snapshot);
                 break;
-            case Pb.MessageType.MsgHeartbeat:
+            case Proto.MessageType.MsgHeartbeat:
                 // Only Tenet assigns reject and logTerm here (docs/spec/fitness.md).
                 sparse.Commit = full.Commit;
                 if (full.Reject)
@@ -142,7 +142,7 @@ internal static class GeneratedMessages
                     sparse.LogTerm = full.LogTerm;
                 AddContext(sparse, full);
                 break;
-            case Pb.MessageType.MsgHeartbeatResp:
+            case Proto.MessageType.MsgHeartbeatResp:
                 // Only Tenet assigns more than the context here, and reject in the next kind (docs/spec/fitness.md, docs/spec/sites.md).
                 if (full.LogTerm > 0)
                     sparse.LogTerm = full.LogTerm;
@@ -152,22 +152,22 @@ internal static class GeneratedMessages
                     sparse.RejectHint = full.RejectHint;
                 if (full.Index > 0)
                     sparse.Index = full.Index;
-                sparse.Entries.AddRange(full.Entries.Select(static entry => entry.Index == 0 ? new Pb.Entry() : new Pb.Entry { Index = entry.Index }));
+                sparse.Entries.AddRange(full.Entries.Select(static entry => entry.Index == 0 ? new Proto.Entry() : new Proto.Entry { Index = entry.Index }));
                 AddContext(sparse, full);
                 break;
-            case Pb.MessageType.MsgTimeoutNow when full.Reject:
+            case Proto.MessageType.MsgTimeoutNow when full.Reject:
                 sparse.Reject = true;
                 break;
-            case Pb.MessageType.MsgReadIndexResp:
+            case Proto.MessageType.MsgReadIndexResp:
                 sparse.Index = full.Index;
                 AddEntries(sparse, full);
                 break;
         }
 
         // Only Tenet assigns these (docs/spec/fitness.md).
-        foreach (Pb.Entry lost in full.Entries.Where(entry => IsOfElection(full.Type) && entry.Data.Length == sizeof(uint)))
+        foreach (Proto.Entry lost in full.Entries.Where(entry => IsOfElection(full.Type) && entry.Data.Length == sizeof(uint)))
         {
-            Pb.Entry entry = new() { Data = lost.Data };
+            Proto.Entry entry = new() { Data = lost.Data };
             if (lost.Term > 0)
                 entry.Term = lost.Term;
             if (lost.Index > 0)
@@ -178,12 +178,12 @@ internal static class GeneratedMessages
         return sparse;
     }
 
-    public static Pb.Snapshot Assigned(Pb.Snapshot? full)
+    public static Proto.Snapshot Assigned(Proto.Snapshot? full)
     {
-        Pb.SnapshotMetadata? metadata = full?.Metadata;
-        Pb.Snapshot snapshot = new()
+        Proto.SnapshotMetadata? metadata = full?.Metadata;
+        Proto.Snapshot snapshot = new()
         {
-            Metadata = new Pb.SnapshotMetadata
+            Metadata = new Proto.SnapshotMetadata
             {
                 ConfState = Assigned(metadata?.ConfState),
                 Index = metadata?.Index ?? 0,
@@ -195,10 +195,10 @@ internal static class GeneratedMessages
         return snapshot;
     }
 
-    public static Pb.ConfState Assigned(Pb.ConfState? full)
+    public static Proto.ConfState Assigned(Proto.ConfState? full)
     {
         // A missing membership is written as an empty one, which has auto_leave.
-        Pb.ConfState state = new();
+        Proto.ConfState state = new();
         if (full is null)
         {
             state.AutoLeave = false;
@@ -214,9 +214,9 @@ internal static class GeneratedMessages
         return state;
     }
 
-    public static Pb.Entry Assigned(Pb.Entry full)
+    public static Proto.Entry Assigned(Proto.Entry full)
     {
-        Pb.Entry entry = new();
+        Proto.Entry entry = new();
         if (full.HasType)
             entry.Type = full.Type;
         if (full.HasTerm)
@@ -231,8 +231,8 @@ internal static class GeneratedMessages
     /// <summary>Numbers of every encoded length, zero and the largest one included.</summary>
     public static ulong Number(SeededRandom random) => random.Chance(0.2) ? 0 : random.NextUInt64() >> random.Next(64);
 
-    private static bool IsOfElection(Pb.MessageType kind) =>
-        kind is Pb.MessageType.MsgVote or Pb.MessageType.MsgVoteResp or Pb.MessageType.MsgPreVote or Pb.MessageType.MsgPreVoteResp or Pb.MessageType.MsgTimeoutNow;
+    private static bool IsOfElection(Proto.MessageType kind) =>
+        kind is Proto.MessageType.MsgVote or Proto.MessageType.MsgVoteResp or Proto.MessageType.MsgPreVote or Proto.MessageType.MsgPreVoteResp or Proto.MessageType.MsgTimeoutNow;
 
     private static ByteString Bytes(SeededRandom random, int lengthMax)
     {
@@ -241,13 +241,13 @@ internal static class GeneratedMessages
         return ByteString.CopyFrom(bytes);
     }
 
-    private static void AddEntries(Pb.Message sparse, Pb.Message full)
+    private static void AddEntries(Proto.Message sparse, Proto.Message full)
     {
-        foreach (Pb.Entry entry in full.Entries)
+        foreach (Proto.Entry entry in full.Entries)
             sparse.Entries.Add(Assigned(entry));
     }
 
-    private static void AddContext(Pb.Message sparse, Pb.Message full)
+    private static void AddContext(Proto.Message sparse, Proto.Message full)
     {
         if (full.Context.Length > 0)
             sparse.Context = full.Context;

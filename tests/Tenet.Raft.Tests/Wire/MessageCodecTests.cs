@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
 using Tenet.Raft.Wire;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Raft.Tests.Wire;
 
@@ -13,8 +13,8 @@ public sealed class MessageCodecTests
         SeededRandom random = new(11);
         for (int round = 0; round < 4000; round++)
         {
-            Pb.MessageType kind = GeneratedMessages.Kinds[round % GeneratedMessages.Kinds.Length];
-            Pb.Message full = GeneratedMessages.Random(random, kind, everyField: random.Chance(0.3));
+            Proto.MessageType kind = GeneratedMessages.Kinds[round % GeneratedMessages.Kinds.Length];
+            Proto.Message full = GeneratedMessages.Random(random, kind, everyField: random.Chance(0.3));
             Message read = RaftCodec.ReadMessage(full.ToByteArray());
             byte[] expected = GeneratedMessages.Assigned(full).ToByteArray();
             Assert.Equal(expected.Length, RaftCodec.SizeOf(read));
@@ -46,7 +46,7 @@ public sealed class MessageCodecTests
     public void A_kind_that_peers_do_not_send_is_read_as_foreign(int number)
     {
         var read = Assert.IsType<ForeignMessage>(RaftCodec.ReadMessage(
-            new Pb.Message { Type = (Pb.MessageType)number, To = 1, From = 2, Term = 3 }.ToByteArray()));
+            new Proto.Message { Type = (Proto.MessageType)number, To = 1, From = 2, Term = 3 }.ToByteArray()));
         Assert.Equal(number, read.Number);
     }
 
@@ -67,9 +67,9 @@ public sealed class MessageCodecTests
         int stricter = 0;
         for (int round = 0; round < 6000; round++)
         {
-            Pb.MessageType kind = GeneratedMessages.Kinds[round % GeneratedMessages.Kinds.Length];
+            Proto.MessageType kind = GeneratedMessages.Kinds[round % GeneratedMessages.Kinds.Length];
             byte[] bytes = Broken(random, GeneratedMessages.Random(random, kind, everyField: random.Chance(0.5)).ToByteArray());
-            Pb.Message? expected = Parse(bytes);
+            Proto.Message? expected = Parse(bytes);
             Message? message = Read(bytes);
             if (message is null)
             {
@@ -96,7 +96,7 @@ public sealed class MessageCodecTests
     [Fact]
     public void Bytes_cut_short_anywhere_are_refused_or_end_between_two_fields()
     {
-        byte[] bytes = GeneratedMessages.Random(new SeededRandom(13), Pb.MessageType.MsgReadIndexResp, everyField: true).ToByteArray();
+        byte[] bytes = GeneratedMessages.Random(new SeededRandom(13), Proto.MessageType.MsgReadIndexResp, everyField: true).ToByteArray();
         for (int length = 0; length < bytes.Length; length++)
         {
             byte[] cut = bytes[..length];
@@ -128,16 +128,16 @@ public sealed class MessageCodecTests
         WireReader reader = new(bytes);
         while (reader.Next())
         {
-            if (reader.Field == Pb.Message.ResponsesFieldNumber)
+            if (reader.Field == Proto.Message.ResponsesFieldNumber)
                 return true;
         }
 
         return false;
     }
 
-    private static bool HasGap(Pb.Message message)
+    private static bool HasGap(Proto.Message message)
     {
-        if (message.Type != Pb.MessageType.MsgApp)
+        if (message.Type != Proto.MessageType.MsgApp)
             return false;
         for (int i = 0; i < message.Entries.Count; i++)
         {
@@ -148,11 +148,11 @@ public sealed class MessageCodecTests
         return false;
     }
 
-    private static Pb.Message? Parse(byte[] bytes)
+    private static Proto.Message? Parse(byte[] bytes)
     {
         try
         {
-            return Pb.Message.Parser.ParseFrom(bytes);
+            return Proto.Message.Parser.ParseFrom(bytes);
         }
         catch (InvalidProtocolBufferException)
         {

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
 using Tenet.Raft.Wire;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Raft.Tests.Wire;
 
@@ -56,13 +56,13 @@ public sealed class RecordCodecTests
     {
         for (int round = 0; round < 1000; round++)
         {
-            Pb.ConfState state = GeneratedMessages.ConfState(_random, everyField: _random.Chance(0.5));
+            Proto.ConfState state = GeneratedMessages.ConfState(_random, everyField: _random.Chance(0.5));
             ConfState read = RaftCodec.ReadConfState(state.ToByteArray());
             byte[] written = new byte[RaftCodec.SizeOf(read)];
             Assert.Equal(written.Length, RaftCodec.Write(read, written));
             Assert.Equal(state.ToByteArray(), written);
 
-            Pb.Snapshot snapshot = GeneratedMessages.Snapshot(_random, everyField: _random.Chance(0.5));
+            Proto.Snapshot snapshot = GeneratedMessages.Snapshot(_random, everyField: _random.Chance(0.5));
             Snapshot readSnapshot = RaftCodec.ReadSnapshot(snapshot.ToByteArray());
             byte[] writtenSnapshot = new byte[RaftCodec.SizeOf(readSnapshot)];
             Assert.Equal(writtenSnapshot.Length, RaftCodec.Write(readSnapshot, writtenSnapshot));
@@ -84,21 +84,21 @@ public sealed class RecordCodecTests
     {
         for (int round = 0; round < 500; round++)
         {
-            Pb.ConfChange v1 = new() { Type = (Pb.ConfChangeType)_random.Next(4), NodeId = GeneratedMessages.Number(_random) };
+            Proto.ConfChange v1 = new() { Type = (Proto.ConfChangeType)_random.Next(4), NodeId = GeneratedMessages.Number(_random) };
             if (_random.Chance(0.5))
                 v1.Id = GeneratedMessages.Number(_random);
             if (_random.Chance(0.5))
                 v1.Context = ByteString.CopyFromUtf8("{\"id\":1}");
             Assert.Equal(v1.ToByteArray(), RaftCodec.ToBytes(RaftCodec.ReadConfChange(v1.ToByteArray())));
 
-            Pb.ConfChangeV2 v2 = new();
+            Proto.ConfChangeV2 v2 = new();
             if (_random.Chance(0.5))
-                v2.Transition = (Pb.ConfChangeTransition)_random.Next(3);
+                v2.Transition = (Proto.ConfChangeTransition)_random.Next(3);
             for (int i = _random.Next(4); i > 0; i--)
             {
-                v2.Changes.Add(new Pb.ConfChangeSingle
+                v2.Changes.Add(new Proto.ConfChangeSingle
                 {
-                    Type = (Pb.ConfChangeType)_random.Next(4),
+                    Type = (Proto.ConfChangeType)_random.Next(4),
                     NodeId = GeneratedMessages.Number(_random),
                 });
             }

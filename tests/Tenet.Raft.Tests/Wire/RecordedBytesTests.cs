@@ -1,5 +1,5 @@
 using Tenet.Raft.Wire;
-using Pb = Tenet.Protocol.Raftpb;
+using Proto = Tenet.Protocol.Raftpb;
 
 namespace Tenet.Raft.Tests.Wire;
 
@@ -118,7 +118,7 @@ public sealed class RecordedBytesTests
     {
         byte[] bytes = Convert.FromHexString("0889c9cadf9ec0e8cb66" + "1001" + "18aefaeefcba948fcc74");
         ConfChange change = RaftCodec.ReadConfChange(bytes);
-        Pb.ConfChange expected = Pb.ConfChange.Parser.ParseFrom(bytes);
+        Proto.ConfChange expected = Proto.ConfChange.Parser.ParseFrom(bytes);
         Assert.Equal(new ConfChange(expected.Id, ConfChangeType.RemoveNode, expected.NodeId, default), change);
         Assert.Equal(bytes, RaftCodec.ToBytes(change));
     }
@@ -134,7 +134,7 @@ public sealed class RecordedBytesTests
     {
         byte[] bytes = Convert.FromHexString(hex);
         // The recorded bytes are whole: the generated code reads them too.
-        Assert.NotNull(Pb.Message.Parser.ParseFrom(bytes));
+        Assert.NotNull(Proto.Message.Parser.ParseFrom(bytes));
         return RaftCodec.ReadMessage(bytes);
     }
 

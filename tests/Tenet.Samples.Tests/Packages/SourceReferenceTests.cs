@@ -20,14 +20,14 @@ public sealed class SourceReferenceTests
         await File.WriteAllTextAsync(outer["Directory.Build.targets"], Settings);
         Directory.CreateSymbolicLink(outer["tenet"], SourceTree.Root);
         string answer = await Command.RunAsync(outer.Path, "dotnet", "msbuild", $"tenet/{project}", "-getProperty:FromOutside", "-getProperty:TreatWarningsAsErrors");
-        JsonElement properties = JsonDocument.Parse(answer).RootElement.GetProperty("Properties");
+        JsonElement properties = JsonElement.Parse(answer).GetProperty("Properties");
         Assert.Equal("", properties.GetProperty("FromOutside").GetString());
         Assert.Equal("false", properties.GetProperty("TreatWarningsAsErrors").GetString());
     }
 
     [Theory]
     [InlineData(".", "")]
-    [InlineData("..", "net8.0;net9.0;net10.0")]
+    [InlineData("..", "net8.0;net9.0;net11.0")]
     public async Task Only_a_build_from_outside_is_offered_older_frameworks(string directory, string frameworks)
     {
         string project = Path.Combine(SourceTree.Root, "src/Tenet.Client/Tenet.Client.csproj");
@@ -36,7 +36,7 @@ public sealed class SourceReferenceTests
 
     [Fact]
     [Trait("Run", "Long")]
-    public async Task The_example_of_the_client_runs_from_a_submodule_on_dotnet_8_and_10()
+    public async Task The_example_of_the_client_runs_from_a_submodule_on_dotnet_8_10_and_11()
     {
         using TemporaryDirectory outer = new();
         string address = $"127.0.0.1:{Ports.Next()}";
@@ -49,7 +49,7 @@ public sealed class SourceReferenceTests
         // Analyzers would take most of the time.
         await Command.RunAsync(outer["app"], "dotnet", "build", "-p:RunAnalyzers=false");
 
-        foreach (string major in new[] { "8", "10" })
+        foreach (string major in new[] { "8", "10", "11" })
         {
             Assert.Equal(major, await Command.RunAsync(outer.Path, outer[$"app/bin/Debug/net{major}.0/app"]));
             Assert.True(await client.Kv.DeleteAsync("greeting"));
@@ -75,12 +75,12 @@ public sealed class SourceReferenceTests
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFrameworks>net8.0;net10.0</TargetFrameworks>
+                <TargetFrameworks>net8.0;net10.0;net11.0</TargetFrameworks>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
                 <InvariantGlobalization>true</InvariantGlobalization>
-                <!-- The machine may lack the runtime of .NET 8. -->
-                <SelfContained Condition="'$(TargetFramework)' == 'net8.0'">true</SelfContained>
+                <!-- The machine may lack the older runtimes. -->
+                <SelfContained Condition="'$(TargetFramework)' != 'net11.0'">true</SelfContained>
                 <RuntimeIdentifier>$(NETCoreSdkPortableRuntimeIdentifier)</RuntimeIdentifier>
                 <AppendRuntimeIdentifierToOutputPath>false</AppendRuntimeIdentifierToOutputPath>
               </PropertyGroup>

@@ -1,5 +1,5 @@
 #:package Tenet.DistributedLock@2026.*-*
-#:package Microsoft.Extensions.Hosting@10.0.10
+#:package Microsoft.Extensions.Hosting@11.0.0
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

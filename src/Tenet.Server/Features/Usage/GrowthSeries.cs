@@ -59,7 +59,7 @@ internal sealed class GrowthSeries
     private long? BytesPerDay(Func<LiveSample, long> bytesOf)
     {
         long[] quarters = Rises(bytesOf, Day / 4);
-        long unbroken = quarters.Length < QuartersMin ? 0 : Math.Max(0, 4 * quarters[..QuartersMin].Min());
+        long unbroken = quarters.Length < QuartersMin ? 0 : Math.Max(0, 4 * quarters.AsSpan(..QuartersMin).Min());
         long[] days = Rises(bytesOf, Day);
         if (days.Length < DaysMin)
             return unbroken > 0 ? unbroken : null;

@@ -45,7 +45,7 @@ internal sealed class KeyRadixSort
         }
     }
 
-    private static int FirstDifference(Span<PartRecord> group, byte[] bytes, int depth)
+    private static int FirstDifference(ReadOnlySpan<PartRecord> group, byte[] bytes, int depth)
     {
         ReadOnlySpan<byte> shared = group[0].KeyFrom(depth, bytes);
 
