@@ -6,13 +6,10 @@ source "$(dirname "$0")/debian.sh"
 dir=${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}
 status=0
 
-packages=(chromium curl nghttp2-client python3-grpcio python3-etcd3 python3-etcd3gw)
-[[ -x /usr/bin/node ]] || packages+=(nodejs)
-command -v npm >/dev/null || packages+=(npm)
-debian_install "${packages[@]}" || status=1
+debian_install chromium curl nghttp2-client python3-grpcio python3-etcd3 python3-etcd3gw || status=1
 
 if [[ ! -d $dir/node_modules/@grpc/grpc-js ]]; then
-  command -v npm >/dev/null || { echo "get-clients: grpc-js needs npm" >&2; exit 1; }
+  command -v npm >/dev/null || { echo "get-clients: grpc-js needs Node.js and npm" >&2; exit 1; }
   npm install --prefix "$dir" --silent --no-audit --no-fund --no-update-notifier --ignore-scripts @grpc/grpc-js@1.14 >&2
 fi
 exit $status

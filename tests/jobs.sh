@@ -21,7 +21,7 @@ etcd_dir=${TENET_ETCD_DIR:-~/.cache/tenet-etcd}
 tool compilers     /usr/bin/gcc
 tool linters       /usr/bin/shellcheck /usr/bin/pyflakes3
 tool etcd          "$etcd_dir" "$etcd_dir"/{sid,trixie,bookworm}/{etcd,etcdctl}
-tool clients       /usr/bin/{chromium,curl,nghttp,node,python3} "${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}/package-lock.json"
+tool clients       /usr/bin/{chromium,curl,nghttp,python3} "${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}/package-lock.json"
 tool client-suites ~/.cache/tenet-client-suites/{go/usr/bin/go,python,package-lock.json} /usr/bin/pytest-3
 tool spin          /usr/bin/{spin,gcc}
 tool faketime      /usr/share/doc/libfaketime

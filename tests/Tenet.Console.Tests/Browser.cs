@@ -1,5 +1,6 @@
 using Microsoft.Playwright;
 using Tenet.Hosting;
+using Tenet.TestSupport.Processes;
 
 namespace Tenet.WebConsole.Tests;
 
@@ -10,9 +11,7 @@ public sealed class Browser : IAsyncLifetime
     private IBrowser? _browser;
 
     /// <summary>The program, from Debian's package or another one that puts it on the PATH; null if there is none.</summary>
-    public static string? Program { get; } = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .SelectMany(directory => new[] { "chromium", "chromium-browser", "google-chrome" }.Select(name => Path.Combine(directory, name)))
-        .FirstOrDefault(File.Exists);
+    public static string? Program { get; } = Tool.InPath("chromium", "chromium-browser", "google-chrome");
 
     /// <summary>Why tests with a browser are skipped; null if they are not.</summary>
     public static string? WhyNone => Program is null ? "needs Chromium on the PATH (apt-get install chromium)" : null;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Tenet.TestSupport.Processes;
 
 namespace Tenet.WebConsole.Tests;
 
@@ -36,6 +37,5 @@ internal sealed class NodeFactAttribute : FactAttribute
 {
     public NodeFactAttribute() => Skip = Program is null ? "needs Node.js on the PATH" : null;
 
-    public static string? Program { get; } =
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(static directory => Path.Combine(directory, "node")).FirstOrDefault(File.Exists);
+    public static string? Program { get; } = Tool.InPath("node");
 }

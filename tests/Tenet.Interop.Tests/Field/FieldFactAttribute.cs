@@ -22,6 +22,10 @@ internal sealed class NetworkFieldFactAttribute : FactAttribute
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class KubernetesFactAttribute : FactAttribute
 {
-    public KubernetesFactAttribute(params string[] programs) =>
-        Skip = Binaries.Missing() ?? (Array.Find([.. ApiServer.Needs, .. programs], static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run ./dev tools" : null);
+    /// <param name="programs">Paths, or names of programs in PATH.</param>
+    public KubernetesFactAttribute(params string[] programs)
+    {
+        string[] needed = [.. ApiServer.Needs, .. programs.Select(static program => Tool.InPath(program) ?? program)];
+        Skip = Binaries.Missing() ?? (Array.Find(needed, static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run ./dev tools" : null);
+    }
 }

@@ -10,7 +10,7 @@ namespace Tenet.Interop.Tests.Field;
 [Collection(nameof(FieldTests))]
 public sealed class KubernetesObjectTests(ITestOutputHelper output)
 {
-    private const string Node = "/usr/bin/node";
+    private const string Node = "node";
 
     /// <summary>These are stored in an older version than kubectl asks for, so the server is asked for that version.</summary>
     private static readonly Dictionary<string, string> StoredAs = new()

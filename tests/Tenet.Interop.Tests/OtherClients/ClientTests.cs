@@ -51,12 +51,12 @@ public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture
     [Trait("Run", "Long")]
     public async Task Grpc_core_by_python(Listener listener) => await StepsAsync(listener, "/usr/bin/python3", Script("grpc_core.py"));
 
-    [ClientTheory("/usr/bin/node", "@grpc/grpc-js")]
+    [ClientTheory("node", "@grpc/grpc-js")]
     [InlineData(Listener.Plain)]
     [InlineData(Listener.Tls)]
     [InlineData(Listener.Unix)]
     [Trait("Run", "Long")]
-    public async Task Grpc_js(Listener listener) => await StepsAsync(listener, "/usr/bin/node", Script("grpc_js.js"), GrpcJs);
+    public async Task Grpc_js(Listener listener) => await StepsAsync(listener, "node", Script("grpc_js.js"), GrpcJs);
 
     [ClientTheory("/usr/bin/curl")]
     [InlineData(Listener.Plain)]
@@ -214,7 +214,7 @@ public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture
     {
         public ClientTheoryAttribute(params string[] needed)
         {
-            string[] paths = [.. needed.Select(static path => path switch { "@grpc/grpc-js" => GrpcJs, "etcdctl" => OlderEtcdctl, _ => path })];
+            string[] paths = [.. needed.Select(static path => path switch { "@grpc/grpc-js" => GrpcJs, "etcdctl" => OlderEtcdctl, "node" => Tool.InPath(path) ?? path, _ => path })];
             Skip = Binaries.Missing() ?? (Array.Find(paths, static path => !Path.Exists(path)) is { } absent ? $"needs another client: there is no {absent} (./dev tools gets it)" : null);
         }
     }

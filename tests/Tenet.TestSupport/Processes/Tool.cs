@@ -10,6 +10,11 @@ internal static class Tool
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
+    /// <summary>The first program in PATH that has one of these names; null if there is none.</summary>
+    public static string? InPath(params string[] names) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .SelectMany(directory => names.Select(name => Path.Combine(directory, name)))
+        .FirstOrDefault(File.Exists);
+
     public static async Task<ToolResult> RunAsync(
         string program, IEnumerable<string> arguments, string? input = null, IReadOnlyDictionary<string, string>? environment = null, TimeSpan? timeout = null)
     {
