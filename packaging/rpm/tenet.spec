@@ -14,7 +14,7 @@ Summary: Replicated key-value store, compatible with etcd
 License: Apache-2.0
 AutoReqProv: no
 Requires: glibc >= 2.28
-Requires: (libssl.so.3()(64bit) or libssl.so.1.1()(64bit))
+Requires: (libssl.so.3()(64bit) or libssl.so.1.1()(64bit) or libssl.so.4()(64bit))
 Requires(pre): /usr/sbin/useradd
 Recommends: ca-certificates
 
