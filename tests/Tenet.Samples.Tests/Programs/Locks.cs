@@ -1,5 +1,5 @@
 #:package Tenet.DistributedLock@2026.*-*
-#:package Microsoft.Extensions.Hosting@11.0.0
+#:package Microsoft.Extensions.Hosting@11.0.1
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
