@@ -9,12 +9,15 @@ namespace Tenet.Archive;
 /// </remarks>
 internal sealed class RoleCredentials : RefreshingAWSCredentials
 {
+    /// <summary>How long before their expiry the renewal begins. The backup outlasts an outage of the token service of almost this length.</summary>
+    private static readonly TimeSpan RenewalLead = TimeSpan.FromMinutes(15);
+
     private readonly Func<Task<AssumeRoleImmutableCredentials>> _assume;
 
-    private RoleCredentials(RefreshingAWSCredentials original, Func<Task<AssumeRoleImmutableCredentials>> assume)
+    private RoleCredentials(Func<Task<AssumeRoleImmutableCredentials>> assume)
     {
         _assume = assume;
-        PreemptExpiryTime = original.PreemptExpiryTime;
+        PreemptExpiryTime = RenewalLead;
     }
 
     /// <summary>Gets what to use in place of credentials that the SDK has found. They stay as they are unless they are a role's.</summary>
@@ -23,10 +26,10 @@ internal sealed class RoleCredentials : RefreshingAWSCredentials
         switch (found)
         {
             case AssumeRoleWithWebIdentityCredentials identity:
-                return new RoleCredentials(identity, () => tokens.AssumeAsync(identity));
+                return new RoleCredentials(() => tokens.AssumeAsync(identity));
             case AssumeRoleAWSCredentials role:
                 AWSCredentials source = For(role.SourceCredentials, tokens);
-                return new RoleCredentials(role, () => tokens.AssumeAsync(role, source));
+                return new RoleCredentials(() => tokens.AssumeAsync(role, source));
             default:
                 return found;
         }
