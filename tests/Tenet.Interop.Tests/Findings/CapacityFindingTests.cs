@@ -191,10 +191,10 @@ public sealed class CapacityFindingTests
     public async Task The_audit_log_loses_lines()
     {
         using Scratch scratch = new();
-        await HurriedMember.RunAsync([$"--audit-log={Directory.CreateDirectory(scratch["logs"]).FullName}/audit.log"], async one =>
+        LogFolder logs = new(scratch["logs"]);
+        await HurriedMember.RunAsync([logs.Flag], async one =>
         {
-            Directory.Delete(scratch["logs"], recursive: true);
-            await File.WriteAllTextAsync(scratch["logs"], "");
+            logs.Block();
             await Eventually.TrueAsync("a line is lost", async _ =>
             {
                 await Task.WhenAll(Enumerable.Range(0, 10).Select(batch => PutBatchAsync(one, batch, keyBytes: 250)));
@@ -202,8 +202,7 @@ public sealed class CapacityFindingTests
             });
             await one.Observer.SeesOnlyAsync("critical audit-log-blocked", "warning audit-lines-lost");
 
-            File.Delete(scratch["logs"]);
-            Directory.CreateDirectory(scratch["logs"]);
+            logs.Unblock();
             one.Hurry(30);
             await one.Observer.SeesOnlyAsync("info audit-lines-lost");
             await one.SkipAsync(TimeSpan.FromHours(1));

@@ -75,8 +75,8 @@ public sealed class DailyFindingTests : IDisposable
     {
         await using Installed first = new("n1");
         await using Installed standby = new("n2");
-        string logs = Directory.CreateDirectory(_scratch["logs"]).FullName;
-        string token = await first.ServeAsync("init", $"--audit-log={logs}/audit.log", "--audit-log-strict");
+        LogFolder logs = new(_scratch["logs"]);
+        string token = await first.ServeAsync("init", logs.Flag, "--audit-log-strict");
         await standby.ServeAsync("join", token, "--standby", $"--audit-log={_scratch["other.log"]}");
         Observer root = new(first.TryControlAsync);
 
@@ -90,14 +90,12 @@ public sealed class DailyFindingTests : IDisposable
         await root.FollowsAsync(status, "user-certificate-expires", 0, "--valid-for=30d", "--output", _scratch["app"]);
         await root.SeesOnlyAsync("info prefix-refused-writes");
 
-        Directory.Delete(logs, recursive: true);
-        await File.WriteAllTextAsync(logs, "");
+        logs.Block();
         await Eventually.TrueAsync("writes are refused", async _ => (await first.TryControlAsync("put", "a", "1")).ExitCode != 0);
         await root.SeesAsync("critical audit-log-blocked");
         await first.TryControlAsync("status", "--bundle", _scratch["bundle"]);
         Assert.DoesNotContain("details_error", await File.ReadAllTextAsync(_scratch["bundle"]));
-        File.Delete(logs);
-        Directory.CreateDirectory(logs);
+        logs.Unblock();
         await root.SeesWellAsync();
 
         await standby.Member!.KillAsync();
