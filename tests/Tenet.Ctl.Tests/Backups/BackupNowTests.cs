@@ -57,11 +57,11 @@ public class BackupNowTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(3);
         cluster[2].Write();
-        // The search ends only when m3 has answered too.
+        // The search ends only when m3 has answered too. By then m2 has said that it writes, and has stopped.
         cluster[3].BeforeStatus = async () =>
         {
             await cluster[2].Asked;
-            await cluster[2].StopAsync();
+            await cluster[2].StopAsync(grace: TimeSpan.FromSeconds(10));
             cluster[1].Write();
         };
         Assert.Equal((0, Copied, ""), await Tool.RunAsync("backup", "now", "--endpoints", cluster[1].Url).WaitAsync(TimeSpan.FromSeconds(30)));

@@ -105,10 +105,11 @@ internal sealed class FakeCluster : IAsyncDisposable
             Listed.ClientURLs.Add(Url);
         }
 
-        public async Task StopAsync()
+        /// <param name="grace">The time in which the calls that have arrived can be answered.</param>
+        public async Task StopAsync(TimeSpan grace = default)
         {
             if (Interlocked.Exchange(ref _server, null) is { } server)
-                await server.DisposeAsync();
+                await server.StopAsync(grace);
         }
 
         private ValueTask<StatusResponse> RaftAsync(StatusRequest request, CallContext context)

@@ -2,7 +2,8 @@
 const grpc = require(process.argv[2]);
 const [target, ca] = process.argv.slice(3);
 const credentials = ca ? grpc.credentials.createSsl(require('fs').readFileSync(ca)) : grpc.credentials.createInsecure();
-const client = new grpc.Client(target, credentials);
+// Node.js refuses an IP address as the server name (SNI), and grpc-js would send it.
+const client = new grpc.Client(target, credentials, ca ? { 'grpc.ssl_target_name_override': 'localhost' } : {});
 const same = (bytes) => bytes;
 const say = (step, result) => console.log(`${step}: ${result}`);
 
