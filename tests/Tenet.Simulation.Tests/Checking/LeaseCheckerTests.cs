@@ -65,6 +65,20 @@ public sealed class LeaseCheckerTests
         Assert.Contains("says that there is none", Check(at: 200)?.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(111.5, 19, false)]
+    [InlineData(112.5, 21, false)]
+    [InlineData(112.5, 19, true)]
+    public void If_the_end_is_seen_late_a_denial_is_wrong_only_if_a_later_write_came_before_the_end(double writtenAt, long revision, bool isWrong)
+    {
+        Renew(111, 112, ttl: 0);
+        _history.Invoke(new PutRequest(), 1, 1, 0, Seconds(writtenAt))
+            .Answer(new PutResponse { Header = new() { Revision = revision } }, _history.Next(), Seconds(113));
+        Revoke(at: 115);
+        _reference.Leases[0].EndedRevision = 20;
+        Assert.Equal(isWrong, Check(at: 200) is not null);
+    }
+
     [Fact]
     public void A_lease_that_never_ends_is_found()
     {

@@ -57,12 +57,17 @@ internal sealed class LeaseChecker(IEnumerable<LeaseLife> leases, IReadOnlyList<
         TimeSpan known = life.GrantedAt + 3 * options.ElectionTimeout * options.ClockRateMax;
         foreach (Operation renewal in renewals)
         {
-            if (renewal.Response is LeaseKeepAliveResponse { TTL: 0 } && renewal.InvokedAt > known && renewal.CompletedAt < life.EndedAt)
+            if (renewal.Response is LeaseKeepAliveResponse { TTL: 0 } && renewal.InvokedAt > known && LivedAfter(life, renewal.CompletedAt))
                 return $"it lived from {life.GrantedAt} to {life.EndedAt}, but {renewal} says that there is none";
         }
 
         return null;
     }
+
+    /// <summary>Without the exact time of the end, the proof is a write that began after that time, and got a revision before the end.</summary>
+    private bool LivedAfter(LeaseLife life, TimeSpan time) => life.EndedRevision is { } end
+        ? operations.Any(write => write.InvokedAt > time && write.Response is { } answer && Answers.Wrote(answer) && Answers.Revision(answer) < end)
+        : time < life.EndedAt;
 
     private string? CheckEnds(LeaseLife life, IEnumerable<Operation> renewals, TimeSpan now, TimeSpan lastElection)
     {

@@ -13,6 +13,11 @@ internal sealed record LeaseLife(long Id, long TtlSeconds, ulong GrantedIndex, T
     /// <summary>When the first member applied that.</summary>
     public TimeSpan EndedAt { get; set; } = TimeSpan.MaxValue;
 
+    /// <summary>
+    /// The revision that deleted its keys, if only clients have seen the end. They can see it late, so <see cref="EndedAt"/> is then an upper bound.
+    /// </summary>
+    public long? EndedRevision { get; set; }
+
     /// <summary>Whether it was there after an entry.</summary>
     public bool LivesAt(ulong index) => GrantedIndex <= index && (EndedIndex == 0 || EndedIndex > index);
 }

@@ -90,6 +90,12 @@ internal sealed class Leases
     /// <summary>A member deletes the key of a lock whose caller has given up. That says nothing about the lease.</summary>
     public void MayLoseKey(long id) => _ofLocks[id] = true;
 
+    public void LostKey(long id, long revision)
+    {
+        _lives[id].EndedRevision = revision;
+        Ended(id);
+    }
+
     public void Ended(long id)
     {
         LeaseLife life = _lives[id];

@@ -39,7 +39,7 @@ internal sealed class Recorder(Calls calls, Leases leases, ICallInvoker client)
             if (change.Kv.Lease != 0)
                 leases.GotKey(change.Kv.Lease);
             else if (change.Type == Event.Types.EventType.Delete && calls.Model.Find(change.Kv.Key, revision - 1) is { Lease: not 0 and var lease })
-                leases.Ended(lease);
+                leases.LostKey(lease, revision);
         }
 
         Volatile.Write(ref _revision, revision);
