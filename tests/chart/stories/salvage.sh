@@ -14,10 +14,10 @@ for round in 1 2; do
   k wait pod/tenet-0 --for delete --timeout 2m
   LC_ALL=C sed --in-place "s/spoiled$round/garbage$round/g" "$database"
   k scale statefulset tenet --replicas 1
-  eventually says 'tenetutl snapshot salvage' k logs tenet-0
 
   step salvage
-  page 'The only member is damaged'
+  eventually page 'The only member is damaged'
+  page 'The only member is damaged' 2
   mapfile -t printed < <(grep 'snapshot salvage' damaged.log | tail -1 | tr '`' '\n' | sed -n 2~2p)
   # Only the first log has all of the cluster's entries.
   if ((round == 1)); then
@@ -26,7 +26,7 @@ for round in 1 2; do
     refuses 'lost      "victim"' k exec salvage -- sh -c "${printed[0]}"
   fi
   for command in "${printed[@]:1}"; do k exec salvage -- sh -c "$command"; done
-  page 'The only member is damaged' 2
+  page 'The only member is damaged' 3
   voters 1
   says 'Authentication Status: true' ctl auth status
   is "$filling" value a1
