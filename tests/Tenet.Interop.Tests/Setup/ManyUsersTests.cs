@@ -17,6 +17,8 @@ namespace Tenet.Interop.Tests.Setup;
 [Trait("Run", "Long")]
 public sealed class ManyUsersTests(ITestOutputHelper output) : IAsyncLifetime
 {
+    private static readonly string[] Routine = ["added a user", "request stats", "apply request took too long"];
+
     private readonly Installed _first = new("n1");
     private readonly Installed _second = new("n2");
 
@@ -24,10 +26,15 @@ public sealed class ManyUsersTests(ITestOutputHelper output) : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
+    /// <summary>A client sees only that its connection has ended. The members' logs say why.</summary>
     public async Task DisposeAsync()
     {
-        await _first.DisposeAsync();
-        await _second.DisposeAsync();
+        foreach (Installed machine in (Installed[])[_first, _second])
+        {
+            int? exitCode = machine.Member?.ExitCode;
+            await machine.DisposeAsync();
+            output.WriteLine($"{machine.Url} {(exitCode is null ? "has not exited" : $"has exited with {exitCode}")}:\n{NotableLines(machine.Member?.Log ?? "")}");
+        }
     }
 
     [Fact]
@@ -125,6 +132,10 @@ public sealed class ManyUsersTests(ITestOutputHelper output) : IAsyncLifetime
             await _first.ServeAsync("init");
         }
     }
+
+    /// <summary>Leaves out the lines that each user causes, which would hide all others.</summary>
+    private static string NotableLines(string log) =>
+        RunningProgram.LastLines(string.Join('\n', log.Split('\n').Where(static line => !Routine.Any(text => line.Contains(text, StringComparison.Ordinal)))), 60);
 
     private static async Task RestoreAsync(Installed machine, params string[] source)
     {

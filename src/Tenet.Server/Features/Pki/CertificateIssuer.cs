@@ -14,9 +14,7 @@ internal sealed class CertificateIssuer(LocalMember member, MemberData data, CaR
 {
     private const int BatchMax = 64;
 
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
-
+    private readonly RecordTurns _turns = new(member, data.Members.Record);
     private readonly Queue<Order> _waiting = new();
     private bool _isWorking;
 
@@ -38,22 +36,8 @@ internal sealed class CertificateIssuer(LocalMember member, MemberData data, CaR
 
     private async Task WorkAsync()
     {
-        long dropped = data.Members.Record.DroppedChanges;
         while (NextBatch() is [_, ..] batch)
-        {
-            await RecordAsync(batch);
-            if (data.Members.Record.DroppedChanges != dropped)
-                await AwaitOtherChangeAsync();
-            dropped = data.Members.Record.DroppedChanges;
-        }
-    }
-
-    /// <summary>A change has lost against another. If it takes longer than a batch of this member, it would lose against each further one too.</summary>
-    private async Task AwaitOtherChangeAsync()
-    {
-        (ClusterRecord? last, TimeSpan end) = (data.Members.Record.Current, member.Now + PauseMax);
-        while (ReferenceEquals(last, data.Members.Record.Current) && member.Now < end)
-            await Task.Delay(LookInterval, member.Clock);
+            await _turns.TakeAsync(() => RecordAsync(batch));
     }
 
     private async Task RecordAsync(Order[] batch)
