@@ -158,7 +158,8 @@ public class StreamTests
         TaskCompletionSource canceled = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using TestServer server = await TestServer.StartAsync(TestServer.Put(async (_, call) =>
         {
-            using CancellationTokenRegistration registration = call.Cancellation.Register(canceled.SetResult);
+            // It is never disposed: the delay ends first, and a disposal behind it could remove this callback before it has run.
+            call.Cancellation.Register(canceled.SetResult);
             await Task.Delay(Timeout.Infinite, call.Cancellation);
             return new PutResponse();
         }));
