@@ -12,9 +12,6 @@ internal sealed class DebugLog(WarningLog log) : ILogger<TenetClient>
 
     public bool IsEnabled(LogLevel logLevel) => true;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-    {
-        lock (log)
-            log.Write(logLevel switch { LogLevel.Information => "info", LogLevel.Warning => "warn", _ => "debug" }, formatter(state, exception));
-    }
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        log.Write(logLevel switch { LogLevel.Information => "info", LogLevel.Warning => "warn", _ => "debug" }, formatter(state, exception));
 }

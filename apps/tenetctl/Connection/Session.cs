@@ -217,8 +217,7 @@ internal sealed class Session : IAsyncDisposable
         // The commands explain the refusals of Tenet's own services themselves.
         if (attempt.Method.StartsWith("/tenetpb.", StringComparison.Ordinal) && attempt.Error.Code is StatusCode.Unimplemented or StatusCode.OutOfRange)
             return;
-        lock (_log)
-            _log.WriteAttempt("warn", "retrying of unary invoker failed", attempt.Attempt, CallErrors.Full(attempt.Error));
+        _log.WriteAttempt("warn", "retrying of unary invoker failed", attempt.Attempt, CallErrors.Full(attempt.Error));
     }
 
     private TenetClient Made(TenetClientOptions options)
