@@ -7,11 +7,12 @@ namespace Tenet.Server.Tests.Pki;
 /// <summary>One member changes the record without a pause, as it does while it issues certificates.</summary>
 public sealed class RecordTurnsTests
 {
-    private readonly TestCluster _cluster = TestCluster.Started();
+    /// <summary>A test starts it. xUnit installs a synchronization context after the constructor, and virtual time would pass while the pool runs its callbacks.</summary>
+    private TestCluster Cluster => field ??= TestCluster.Started();
 
-    private MemberCore Quick => _cluster.Leader.Running.Core;
+    private MemberCore Quick => Cluster.Leader.Running.Core;
 
-    private MemberCore Slow => _cluster.FollowerOf(_cluster.Leader).Running.Core;
+    private MemberCore Slow => Cluster.FollowerOf(Cluster.Leader).Running.Core;
 
     [Theory]
     [InlineData(500)]
@@ -25,7 +26,7 @@ public sealed class RecordTurnsTests
         RecordTurns turns = new(quick.Local, quick.Data.Members.Record);
         while (!waiting.IsCompleted)
             Take(turns, () => ChangeAsync(quick, 400));
-        _cluster.Run(waiting);
+        Cluster.Run(waiting);
         Assert.InRange(attempts, 2, 3);
     }
 
@@ -51,15 +52,15 @@ public sealed class RecordTurnsTests
             attempted?.Invoke();
             record.Tokens.Add(new RecordedToken());
         },
-        (_, cancellation) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), _cluster.Clock, cancellation),
+        (_, cancellation) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Cluster.Clock, cancellation),
         default);
 
     private TimeSpan Take(RecordTurns turns, Func<Task> change)
     {
-        long start = _cluster.Clock.GetTimestamp();
+        long start = Cluster.Clock.GetTimestamp();
         Task turn = turns.TakeAsync(change);
-        _cluster.RunUntil(() => turn.IsCompleted);
+        Cluster.RunUntil(() => turn.IsCompleted);
         Assert.True(turn.IsCompletedSuccessfully);
-        return _cluster.Clock.GetElapsedTime(start);
+        return Cluster.Clock.GetElapsedTime(start);
     }
 }
