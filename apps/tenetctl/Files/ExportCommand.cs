@@ -58,12 +58,7 @@ internal sealed class ExportCommand
     }
 
     /// <summary>The question for a password must not become a part of the file.</summary>
-    private static Invocation AskingOnError(Invocation invocation)
-    {
-        CommandConsole console = invocation.Console;
-        CommandConsole asking = new(console.In.Stream, console.Error.Stream, console.Error.Stream) { InputIsTerminal = console.InputIsTerminal, ErrorIsTerminal = console.ErrorIsTerminal };
-        return new(invocation.Command, asking, invocation.Cancellation);
-    }
+    private static Invocation AskingOnError(Invocation invocation) => new(invocation.Command, invocation.Console.WithOutputOnError(), invocation.Cancellation);
 
     private static async Task<Totals> WriteAsync(IAsyncEnumerable<KeyValue> pairs, KeyFileWriter writer, CommandConsole? showsProgress, CancellationToken interruption)
     {

@@ -16,13 +16,13 @@ public sealed class CommandConsole(Stream input, Stream output, Stream error)
     };
 
     /// <summary>The input.</summary>
-    public InputReader In { get; } = new(input);
+    public InputReader In { get; private init; } = new(input);
 
     /// <summary>The output for results.</summary>
-    public OutputWriter Out { get; } = new(output);
+    public OutputWriter Out { get; private init; } = new(output);
 
     /// <summary>The output for errors and progress.</summary>
-    public OutputWriter Error { get; } = new(error);
+    public OutputWriter Error { get; private init; } = new(error);
 
     /// <summary>True if the input is a terminal.</summary>
     public bool InputIsTerminal { get; init; }
@@ -46,6 +46,16 @@ public sealed class CommandConsole(Stream input, Stream output, Stream error)
         Out.Flush();
         return answer ?? "";
     }
+
+    /// <summary>A console whose output goes to standard error. It shares this one's writer, so that lines from both stay whole and in order.</summary>
+    internal CommandConsole WithOutputOnError() => new(Stream.Null, Stream.Null, Stream.Null)
+    {
+        In = In,
+        Out = Error,
+        Error = Error,
+        InputIsTerminal = InputIsTerminal,
+        ErrorIsTerminal = ErrorIsTerminal,
+    };
 
     /// <summary>The runtime has given the number of a closed stream to a file of its own.</summary>
     private static Stream Inherited(int descriptor, Func<Stream> open) => PosixProcess.IsInherited(descriptor) ? open() : Stream.Null;

@@ -216,6 +216,16 @@ public sealed class ExportImportTests : IAsyncLifetime
         Assert.Equal((1, "", "Error: etcdserver: permission denied\n"), await TryAsync("", "export", "--user=app:p"));
     }
 
+    [Fact]
+    public async Task An_export_that_fails_early_loses_no_line_of_standard_error()
+    {
+        string missing = _directory["missing.pem"];
+        (int exitCode, string output, string error) = await TryAsync("", "export", "--debug", "--cacert", missing);
+        Assert.NotEqual(0, exitCode);
+        Assert.Empty(output);
+        Assert.Contains($"\nETCDCTL_CACERT={missing}\n", error);
+    }
+
     private async Task RoundTripAsync(string name, string beginning)
     {
         Random random = new(7);
