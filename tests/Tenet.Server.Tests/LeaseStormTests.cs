@@ -119,8 +119,6 @@ public sealed class LeaseStormTests : IDisposable
 
     private void GrantMany(int first, int count, long ttl, int keys)
     {
-        // The runner sets its own after the constructor. With it, calls would end on the pool while virtual time passes.
-        SynchronizationContext.SetSynchronizationContext(null);
         foreach (int[] ids in Enumerable.Range(first, count).Chunk(1_000 / (1 + keys)))
         {
             List<Task> calls = [];

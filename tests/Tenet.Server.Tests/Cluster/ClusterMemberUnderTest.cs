@@ -7,6 +7,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
+using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests.Cluster;
 
@@ -36,7 +37,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
 
     public RecordingLog Log { get; private set; } = new();
 
-    public Member? Member { get; private set; }
+    public Member? Member { get => TestThread.Taken(field); private set; }
 
     public ulong Id { get; private set; }
 

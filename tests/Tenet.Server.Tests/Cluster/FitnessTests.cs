@@ -112,8 +112,6 @@ public sealed class FitnessTests
     [InlineData(8, true)]
     public void A_member_that_has_stalled_before_the_others_sends_watchers_away_only_if_it_has_seen_them_work(double seconds, bool sendsAway)
     {
-        // The runner sets its own after the constructor. With it, the put would end on the pool, and the member would stall for as long as that takes.
-        SynchronizationContext.SetSynchronizationContext(null);
         _first.Stalled = ["log"];
         _cluster.Put(_leader, "a", "0");
         Run(seconds);

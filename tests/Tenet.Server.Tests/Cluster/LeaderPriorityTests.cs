@@ -116,8 +116,6 @@ public sealed class LeaderPriorityTests
     [Trait("Run", "Long")]
     public void An_attempt_that_fails_doubles_the_wait()
     {
-        // xunit sets its context again after the constructor. There the put's answer would come from another thread, while virtual time runs on.
-        SynchronizationContext.SetSynchronizationContext(null);
         bool wasTried = false;
         _cluster.Network.Loses = message =>
         {

@@ -21,7 +21,7 @@ internal sealed class TestCluster
 
     public TestCluster(int count = 3, Func<MemberOptions, MemberOptions>? configure = null, ulong seed = 1)
     {
-        SynchronizationContext.SetSynchronizationContext(null);
+        TestThread.Take();
         _configure = configure ?? (static options => options);
         Seed = seed;
         Network = new TestNetwork(Clock);
@@ -74,6 +74,7 @@ internal sealed class TestCluster
     /// <summary>All turns once, and what they sent.</summary>
     public bool Round()
     {
+        TestThread.Take();
         bool worked = false;
         foreach (ClusterMemberUnderTest member in Members)
             worked |= member.RunTurns();

@@ -7,12 +7,11 @@ namespace Tenet.Server.Tests.Pki;
 /// <summary>One member changes the record without a pause, as it does while it issues certificates.</summary>
 public sealed class RecordTurnsTests
 {
-    /// <summary>A test starts it. xUnit installs a synchronization context after the constructor, and virtual time would pass while the pool runs its callbacks.</summary>
-    private TestCluster Cluster => field ??= TestCluster.Started();
+    private readonly TestCluster _cluster = TestCluster.Started();
 
-    private MemberCore Quick => Cluster.Leader.Running.Core;
+    private MemberCore Quick => _cluster.Leader.Running.Core;
 
-    private MemberCore Slow => Cluster.FollowerOf(Cluster.Leader).Running.Core;
+    private MemberCore Slow => _cluster.FollowerOf(_cluster.Leader).Running.Core;
 
     [Theory]
     [InlineData(500)]
@@ -26,7 +25,7 @@ public sealed class RecordTurnsTests
         RecordTurns turns = new(quick.Local, quick.Data.Members.Record);
         while (!waiting.IsCompleted)
             Take(turns, () => ChangeAsync(quick, 400));
-        Cluster.Run(waiting);
+        _cluster.Run(waiting);
         Assert.InRange(attempts, 2, 3);
     }
 
@@ -52,15 +51,15 @@ public sealed class RecordTurnsTests
             attempted?.Invoke();
             record.Tokens.Add(new RecordedToken());
         },
-        (_, cancellation) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Cluster.Clock, cancellation),
+        (_, cancellation) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), _cluster.Clock, cancellation),
         default);
 
     private TimeSpan Take(RecordTurns turns, Func<Task> change)
     {
-        long start = Cluster.Clock.GetTimestamp();
+        long start = _cluster.Clock.GetTimestamp();
         Task turn = turns.TakeAsync(change);
-        Cluster.RunUntil(() => turn.IsCompleted);
+        _cluster.RunUntil(() => turn.IsCompleted);
         Assert.True(turn.IsCompletedSuccessfully);
-        return Cluster.Clock.GetElapsedTime(start);
+        return _cluster.Clock.GetElapsedTime(start);
     }
 }

@@ -21,8 +21,7 @@ internal sealed class TestMember : IDisposable
         VirtualClock? clock = null,
         Func<MemberEnvironment, MemberEnvironment>? replace = null)
     {
-        // Continuations run where the result is given, not in a queue of the test runner.
-        SynchronizationContext.SetSynchronizationContext(null);
+        TestThread.Take();
         Disk = disk ?? new SimFileSystem();
         Clock = clock ?? new VirtualClock();
         MemberOptions options = Options;
@@ -54,7 +53,7 @@ internal sealed class TestMember : IDisposable
 
     public TestCall Call { get; }
 
-    public Member Member { get; }
+    public Member Member => TestThread.Taken(field);
 
     /// <summary>The name of a turn that stands still; null if all run.</summary>
     public string? Stalled { get; set; }
@@ -88,6 +87,7 @@ internal sealed class TestMember : IDisposable
     /// <returns>Whether any of them had something to do.</returns>
     public bool Round()
     {
+        TestThread.Take();
         bool worked = false;
         foreach (ITurn turn in _turns)
         {
