@@ -55,12 +55,28 @@ public sealed class RequestMemoryTests
         await using LimitedMember limited = await StartAsync(64);
         await limited.AssertSurvivesAsync(static async member =>
         {
-            // Each has 40 KB, and needs a hundred times as much.
-            TxnRequest request = Nested(60, 40, 3);
+            // Each has 40 KB, and needs a hundred times as much. The large branch does not run, so an answer is sent whole or not at all.
+            TxnRequest request = new() { Failure = { Nested(60, 40, 3).Success } };
             Assert.True((await member.Client.TxnAsync(request)).Value.Succeeded);
             GrpcReply<TxnResponse>[] replies = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => member.Client.TxnAsync(request)));
             Assert.All(replies, static reply => Assert.True(reply.Status is 0 or 14, reply.Text));
             Assert.Contains(replies, static reply => reply.Status == 0);
+        });
+        await limited.AssertServesAsync();
+    }
+
+    /// <summary>Each answer is longer than the stream's window. A nested transaction counts as a write, so one that is half sent is reset (docs/spec/api.md, 3.7).</summary>
+    [Fact]
+    public async Task Many_nested_transactions_with_long_answers_are_served_told_to_retry_or_cut_off()
+    {
+        await using LimitedMember limited = await StartAsync(64);
+        await limited.AssertSurvivesAsync(static async member =>
+        {
+            TxnRequest request = Nested(60, 40, 3);
+            Assert.Equal("status 0", await EndOfAsync(member, request));
+            string[] ends = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => EndOfAsync(member, request)));
+            Assert.All(ends, static end => Assert.Matches("^(status (0|14)|reset 2)$", end));
+            Assert.Contains("status 0", ends);
         });
         await limited.AssertServesAsync();
     }
@@ -103,6 +119,18 @@ public sealed class RequestMemoryTests
     /// <summary>Transactions inside each other, with this many operations on each level. The innermost ones are empty.</summary>
     private static TxnRequest Nested(params int[] widths) =>
         widths is [] ? new() : new() { Success = { Enumerable.Repeat(new RequestOp { RequestTxn = Nested(widths[1..]) }, widths[0]) } };
+
+    private static async Task<string> EndOfAsync(LimitedMember member, TxnRequest request)
+    {
+        try
+        {
+            return $"status {(await member.Client.TxnAsync(request)).Status}";
+        }
+        catch (HttpRequestException failure) when (failure.InnerException is HttpProtocolException reset)
+        {
+            return $"reset {reset.ErrorCode}";
+        }
+    }
 
     private static byte[] UnknownFields(int count)
     {
