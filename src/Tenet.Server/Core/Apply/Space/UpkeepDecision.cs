@@ -143,10 +143,14 @@ internal sealed class UpkeepDecision
     private static long MarkOnDisk(SpaceFacts facts)
     {
         (DiskSpace disk, long live) = (facts.Disk, facts.Pages.Used - facts.Pages.History);
-        if (facts.DiskStanding == DiskStanding.FullAlone)
-            return live < HistoryLimit.Kept * Math.Max(disk.HistoryMark, disk.Limit) ? disk.HistoryMark : facts.Pages.Used;
-        bool keepsWritesOut = facts.DiskStanding == DiskStanding.StopsWrites || facts.HasOwnAlarm || facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk));
-        return keepsWritesOut && !disk.IsExhausted ? Math.Min(disk.HistoryMark, disk.Relief - 2 * facts.WriteBytesMax) : disk.HistoryMark;
+        bool isFullAlone = facts.DiskStanding == DiskStanding.FullAlone;
+
+        // A write waits only if no majority has space for it. That can be so while the others still have a little.
+        bool isAwaited = facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk));
+        bool keepsWritesOut = isAwaited || facts.DiskStanding == DiskStanding.StopsWrites || (facts.HasOwnAlarm && !isFullAlone);
+        if (keepsWritesOut && !disk.IsExhausted)
+            return Math.Min(disk.HistoryMark, disk.Relief - 2 * facts.WriteBytesMax);
+        return isFullAlone && live >= HistoryLimit.Kept * Math.Max(disk.HistoryMark, disk.Limit) ? facts.Pages.Used : disk.HistoryMark;
     }
 
     private DueDefragmentation? Routine()
