@@ -43,7 +43,7 @@ internal sealed class MemberCore
         OwnStanding standing = new(Local, state, engine.Healing, Data, Hooks);
         Peers = new PeerService(Local, state, engine.Histories, engine.Healing, Data, Requests, engine.PeerInbox, Lease, Cluster, standing, Hooks);
         Records = new RecordChanges(Local, Environment, Healing, Data.Members, Requests, Hooks);
-        Probes = new Probes(Local, state, Healing, Data.Members, Requests.Reads, () => Tasks.LeaderWatch.IsLeaderless);
+        Probes = new Probes(Local, state, Healing, Data, Requests.Reads, () => Tasks.LeaderWatch.IsLeaderless);
         SpaceReports = new SpaceReporter(Local, Data, Space, Hooks);
         Findings = new MemberFindings(Local, Rules());
         Events = new EventsService(Local, Healing, engine.Events, Environment.Files, engine.Copies, Data.Members, Requests);

@@ -88,6 +88,41 @@ public sealed class ClusterDiskTests
         cluster.Members.ForEach(member => cluster.Put(member, "k", "v"));
     }
 
+    /// <summary>A member is also in this state for a moment when all disks fill, because the alarm can come before the leader's next heartbeat.</summary>
+    [Fact]
+    public void A_full_minority_is_ready_while_an_alarm_stops_writes()
+    {
+        TestCluster cluster = TestCluster.Started();
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest full) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        Fill(cluster, LeftBytes, full);
+        AlarmRequest alarm = new() { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Nospace, MemberID = leader.Id };
+        cluster.Run(full.Running.Maintenance.Alarm(alarm, cluster.Call));
+        Assert.Null(Readiness(cluster, full));
+
+        cluster.Run(full.Running.Maintenance.Alarm(new(alarm) { Action = AlarmRequest.Types.AlarmAction.Deactivate }, cluster.Call));
+        Assert.Equal("the disk of this member is full", Readiness(cluster, full));
+    }
+
+    /// <summary>Equal disks pass through these states while they fill. The write needs more than any of them has.</summary>
+    [Theory]
+    [InlineData(50_000, 50_000)]
+    [InlineData(-50_000, 50_000)]
+    [InlineData(50_000, -50_000)]
+    [InlineData(-50_000, -50_000)]
+    public void History_gives_way_to_a_write_for_which_no_majority_has_space(int ownSpareBytes, int othersSpareBytes)
+    {
+        TestCluster cluster = TestCluster.Started(configure: Kept);
+        for (int i = 0; i < 60; i++)
+            cluster.Put(cluster.Leader, "k", Large);
+        cluster.CommitDatabases();
+        ClusterMemberUnderTest asked = cluster.FollowerOf(cluster.Leader);
+        cluster.Members.ForEach(member => Spare(member, member == asked ? ownSpareBytes : othersSpareBytes));
+        cluster.RunFor(4 * Second);
+
+        cluster.Put(asked, "k", Large);
+        Assert.DoesNotContain(cluster.Members, static member => member.Log.Has(Raising));
+    }
+
     [Fact]
     public void An_alarm_for_a_disk_ends_after_a_restart_with_space_and_a_later_one_stays()
     {
@@ -262,6 +297,13 @@ public sealed class ClusterDiskTests
         foreach (ClusterMemberUnderTest member in members)
             (member.Disk.CapacityBytes, member.Disk.ForeignBytes) = (member.Disk.OccupiedBytes + leftBytes, 1_500_000_000);
         cluster.RunFor(4 * Second);
+    }
+
+    /// <summary>The reserve of a small disk is half of what the database's file can get.</summary>
+    private static void Spare(ClusterMemberUnderTest member, long spareBytes)
+    {
+        MemberData data = member.Running.Engine.Data;
+        member.Disk.CapacityBytes = member.Disk.OccupiedBytes - data.Sizes.Size + 2 * (data.Backend.Expected.InUse + spareBytes);
     }
 
     private static void Flood(TestCluster cluster, ClusterMemberUnderTest member, int valueBytes)

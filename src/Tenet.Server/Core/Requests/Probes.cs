@@ -1,4 +1,6 @@
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Apply;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
@@ -7,7 +9,7 @@ using Tenet.State.Members;
 namespace Tenet.Server.Requests;
 
 /// <summary>The checks of readiness. Each gives its problem, or null (docs/operations/probes.md).</summary>
-internal sealed class Probes(LocalMember member, EngineState state, IHealing healing, MemberStore members, LinearizableReads reads, Func<bool> isLeaderless)
+internal sealed class Probes(LocalMember member, EngineState state, IHealing healing, MemberData data, LinearizableReads reads, Func<bool> isLeaderless)
 {
     /// <summary>After this time, a peer that is not connected at all counts as down.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(3);
@@ -28,8 +30,8 @@ internal sealed class Probes(LocalMember member, EngineState state, IHealing hea
         if (!healing.Serves)
             return healing.Refusal.Message;
 
-        // Where no majority has space, clients need every member for reads, renewals and deletions.
-        if (state.Fitness.Disk.Standing == DiskStanding.FullAlone)
+        // Where writes are refused, clients need every member for reads, renewals and deletions. The alarm can tell that before the leader's heartbeat does.
+        if (state.Fitness.Disk.Standing == DiskStanding.FullAlone && !data.Alarms.IsRaised(AlarmType.Nospace))
             return DiskFitness.FullReason;
 
         // The consensus loop also seems to stand still just after a pause of the process. The read shows whether it runs again.
@@ -52,7 +54,7 @@ internal sealed class Probes(LocalMember member, EngineState state, IHealing hea
         TimeSpan age = member.Clock.GetElapsedTime(_startedAt);
         if (_wasReached || age > OneWayMax)
             return null;
-        ClusterMember[] awaited = [.. members.Current.Members.Where(other => other.Id != member.MemberId && !other.IsLearner && IsAwaited(other.Id, age))];
+        ClusterMember[] awaited = [.. data.Members.Current.Members.Where(other => other.Id != member.MemberId && !other.IsLearner && IsAwaited(other.Id, age))];
         if (awaited.Length > 0)
             return $"not connected in both directions yet with {PeerSurvey.Names(awaited)}";
         _wasReached = true;
