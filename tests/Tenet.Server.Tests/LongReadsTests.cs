@@ -2,6 +2,7 @@ using System.Net;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
 using Tenet.Server.Requests;
+using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests;
 
@@ -42,7 +43,7 @@ public sealed class LongReadsTests
         using ManualResetEventSlim awaited = new();
         int reader = 0;
         // The tests' own context would choose the thread.
-        SynchronizationContext.SetSynchronizationContext(null);
+        TestThread.Take();
 
         async Task<int> CallAsync()
         {

@@ -158,7 +158,7 @@ public sealed class ReadTests
     private Task Wait()
     {
         // The test runner may have changed threads since the constructor; a reader goes on where its round is completed.
-        SynchronizationContext.SetSynchronizationContext(null);
+        TestThread.Take();
         return _reads.WaitAsync(CancellationToken.None).AsTask();
     }
 

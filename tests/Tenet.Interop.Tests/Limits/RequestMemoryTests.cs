@@ -77,6 +77,8 @@ public sealed class RequestMemoryTests
             string[] ends = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => EndOfAsync(member, request)));
             Assert.All(ends, static end => Assert.Matches("^(status (0|14)|reset 2)$", end));
             Assert.Contains("status 0", ends);
+            if (ends.Contains("reset 2"))
+                await Eventually.TrueAsync("the member says why it has cut an answer off", () => member.Server.Log.Contains("memory is short; ended calls", StringComparison.Ordinal));
         });
         await limited.AssertServesAsync();
     }
