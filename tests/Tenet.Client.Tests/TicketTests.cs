@@ -42,9 +42,9 @@ public sealed class TicketTests
     [Theory]
     [InlineData("unimplemented", 60)]
     [InlineData("403", 60)]
-    [InlineData("500", 60)]
     [InlineData("malformed", 60)]
     [InlineData("empty", 1)]
+    [InlineData("500", 1)]
     [InlineData("503", 1)]
     [InlineData("overloaded", 1)]
     public async Task Without_a_ticket_writes_are_plain_and_the_endpoint_is_asked_again_later(string answer, int seconds)

@@ -68,7 +68,13 @@ internal sealed class BlockingChannel(Dialer dialer, RequestHeads heads, Channel
             }
 
             if (missing > 0)
-                throw StatusOf(exchange);
+                throw (exchange.Response is { } end ? CallStatus.AtEnd(end) : null) ?? CallStatus.UnexpectedEnd();
+        }
+        catch (CallException) when (exchange?.Response is { } response)
+        {
+            // A load balancer's error page is no message, and its head says why.
+            CallStatus.CheckHead(response);
+            throw;
         }
         catch (Exception failure) when (failure is not CallException)
         {
@@ -79,14 +85,6 @@ internal sealed class BlockingChannel(Dialer dialer, RequestHeads heads, Channel
             if (exchange is not null)
                 connection!.Release(exchange);
         }
-    }
-
-    private static CallException StatusOf(UnaryExchange exchange)
-    {
-        if (exchange.Response is not { } response)
-            return CallStatus.UnexpectedEnd();
-        CallStatus.CheckHead(response);
-        return CallStatus.AtEnd(response) ?? CallStatus.UnexpectedEnd();
     }
 
     private ReadOnlySpan<byte> Encode<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest[] requests)

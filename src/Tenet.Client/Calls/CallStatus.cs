@@ -8,6 +8,11 @@ using Tenet.Protocol.Framing;
 namespace Tenet.Client.Calls;
 
 /// <summary>Converts a response, or the failure to get one, into a gRPC status. Texts are the same as in Go's implementation.</summary>
+/// <remarks>
+/// Only a status that arrives as grpc-status can be a refusal. An HTTP status or a reset may come from a load balancer that has passed the request on
+/// (RFC 9113, 8.7). So they get a code that leaves a write in doubt, also where gRPC's tables have UNKNOWN or a refusal's code. The code carries that
+/// to every caller, also through a gRPC proxy.
+/// </remarks>
 internal static class CallStatus
 {
     /// <summary>The text for a call of a disposed client.</summary>
@@ -131,18 +136,18 @@ internal static class CallStatus
             return true;
         string message = raw.TryGetValues("grpc-message", out HeaderStringValues texts) ? StatusText.Decode(texts.ToString()) : "";
         bool known = int.TryParse(code, NumberStyles.None, CultureInfo.InvariantCulture, out int number) && number is > 0 and <= (int)StatusCode.Unauthenticated;
-        status = new CallException(known ? (StatusCode)number : StatusCode.Unknown, message);
+        status = new CallException(known ? (StatusCode)number : StatusCode.Internal, message);
         return true;
     }
 
+    /// <summary>A path that is forbidden or missing leads to no member. Any other status says nothing about the request.</summary>
     private static StatusCode FromHttp(HttpStatusCode status) => status switch
     {
-        HttpStatusCode.BadRequest => StatusCode.Internal,
         HttpStatusCode.Unauthorized => StatusCode.Unauthenticated,
         HttpStatusCode.Forbidden => StatusCode.PermissionDenied,
         HttpStatusCode.NotFound => StatusCode.Unimplemented,
-        HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout => StatusCode.Unavailable,
-        _ => StatusCode.Unknown,
+        HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError => StatusCode.Unavailable,
+        _ => StatusCode.Internal,
     };
 
     /// <summary>
@@ -153,8 +158,6 @@ internal static class CallStatus
         0 => null,
         7 => StatusCode.Unavailable,
         Cancel => StatusCode.Cancelled,
-        EnhanceYourCalm => StatusCode.ResourceExhausted,
-        12 => StatusCode.PermissionDenied,
         _ => StatusCode.Internal,
     };
 

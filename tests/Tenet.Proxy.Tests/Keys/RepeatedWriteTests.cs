@@ -1,3 +1,8 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
@@ -62,6 +67,37 @@ public sealed class RepeatedWriteTests
         PutResponse answer = await proxy.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("a"), PrevKv = true }, new CallOptions { Timeout = MaxWait });
         await frozen;
         Assert.Equal((2, null), (answer.Header.Revision, answer.PrevKv));
+    }
+
+    [Theory]
+    [InlineData(500, null)]
+    [InlineData(413, null)]
+    [InlineData(200, 11)]
+    [InlineData(200, 12)]
+    public async Task The_error_of_a_load_balancer_reaches_the_caller_as_an_unknown_outcome(int status, int? reset)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0, static listen => listen.Protocols = HttpProtocols.Http2));
+        await using WebApplication balancer = builder.Build();
+        balancer.Run(async context =>
+        {
+            await context.Request.Body.CopyToAsync(Stream.Null);
+            context.Response.StatusCode = status;
+            if (reset is { } code)
+                context.Features.GetRequiredFeature<IHttpResetFeature>().Reset(code);
+        });
+        await balancer.StartAsync();
+        await using ClientInvoker servers = new(new TenetClientOptions { Endpoints = [.. balancer.Urls] });
+        await using GrpcProxy proxy = await GrpcProxy.StartAsync(new GrpcProxyOptions { ListenUrl = "http://127.0.0.1:0" }, servers);
+        await using TenetClient client = new(new TenetClientOptions { Endpoints = [proxy.Urls[0]], CallTimeout = MaxWait });
+
+        // The proxy reads an answer with previous values in pieces.
+        foreach (bool previous in (bool[])[false, true])
+        {
+            CallException failure = await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Kv.PutAsync("a", "b", new PutOptions { Previous = previous }));
+            Assert.Contains(reset is null ? $"server: {status}" : "RST_STREAM", failure.Message);
+        }
     }
 
     [Fact]

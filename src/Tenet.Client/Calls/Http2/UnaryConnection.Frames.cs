@@ -161,8 +161,7 @@ internal sealed partial class UnaryConnection
                 _block.Clear();
                 break;
             case FrameType.ResetStream:
-                var code = (Http2Error)BinaryPrimitives.ReadUInt32BigEndian(payload);
-                Find(stream, ends: true)?.Fail(code == Http2Error.RefusedStream ? new NotProcessedException() : new HttpProtocolException((long)code, "the server has reset the stream", null));
+                TakeReset(stream, (Http2Error)BinaryPrimitives.ReadUInt32BigEndian(payload));
                 break;
             case FrameType.Settings when (flags & Acknowledges) == 0:
                 TakeSettings(payload);
@@ -181,6 +180,13 @@ internal sealed partial class UnaryConnection
             case FrameType.PushPromise:
                 throw new Http2Exception(Http2Error.Protocol, "the server pushes, although it may not");
         }
+    }
+
+    /// <summary>A server that has begun to answer has processed the request, whatever its reset says.</summary>
+    private void TakeReset(int stream, Http2Error code)
+    {
+        UnaryExchange? exchange = Find(stream, ends: true);
+        exchange?.Fail(code == Http2Error.RefusedStream && !exchange.HasHead ? new NotProcessedException() : new HttpProtocolException((long)code, "the server has reset the stream", null));
     }
 
     /// <summary>Ends an exchange without trailers. Error headers, as from a load balancer without a server, are reported instead of the missing trailers.</summary>
