@@ -27,47 +27,17 @@ public sealed partial class ClientInvoker
             only.Channel.RequireSecrecy(method.Path, options, Credentials.HasLogin);
         if (RequiresLeader(request, options) != options.RequiresLeader)
             options = options with { RequiresLeader = !options.RequiresLeader };
-        Repetition? repetition = null;
-        OnceWrite? write = OnceWrite.Of(Pool, method.Path, request);
+        RoutedCall call = new(this, method.Path, request, options, cancellation);
         (Epoch? epoch, long floor) = (null, 0);
-        long startedAt = Time.Milliseconds();
         try
         {
             while (true)
             {
-                ThrowIfDisposed();
-                ValueTask<string?> login = TokenAsync(method.Path, repetition?.Remaining() ?? options, cancellation);
-                if (!login.IsCompleted)
-                    repetition ??= new(this, method.Path, request, write, options, startedAt);
-                string? token = await login.ConfigureAwait(false);
-                RoutedEndpoint? endpoint = repetition is null ? Pool.TryNext(startedAt) : null;
-                if (endpoint is null)
-                {
-                    repetition ??= new(this, method.Path, request, write, options, startedAt);
-                    endpoint = await repetition.WaitForEndpointAsync(cancellation).ConfigureAwait(false);
-
-                    // A probe may have dropped the token meanwhile.
-                    if (token is not null && !Credentials.TryGet(out token))
-                        continue;
-                }
-
-                if (write?.TryPrepare(endpoint, options, token) == false)
-                {
-                    repetition ??= new(this, method.Path, request, write, options, startedAt);
-                    if (await write.PrepareAsync(endpoint, repetition.Remaining(), token, cancellation).ConfigureAwait(false) is { } obstacle)
-                    {
-                        await repetition.AfterAsync(obstacle, endpoint, token, cancellation).ConfigureAwait(false);
-                        continue;
-                    }
-                }
-
-                CallOptions remaining = repetition?.Remaining() ?? options;
-                ClientMethod<TRequest, TResponse> sent = method;
-                if (write?.Id is { } id)
-                    (sent, remaining) = (method with { Path = write.Path }, remaining with { WriteId = id });
+                Attempt attempt = await call.NextAsync().ConfigureAwait(false);
+                WriteId? id = attempt.Options.WriteId;
 
                 // A repeat gets the answer of the attempt that was executed. Its revision may be below those that were seen since.
-                if (write is not { IsOpen: true })
+                if (id is not { IsRepeat: true })
                 {
                     epoch = Pool.History?.Current;
                     floor = epoch?.Revision ?? 0;
@@ -75,27 +45,26 @@ public sealed partial class ClientInvoker
 
                 try
                 {
-                    TResult result = await make(sent, request!, new Attempt(endpoint, remaining, token, cancellation)).ConfigureAwait(false);
+                    TResult result = await make(id is null ? method : method with { Path = call.PathWithId! }, request!, attempt).ConfigureAwait(false);
                     if (epoch is not null)
-                        await Pool.History!.CheckAsync(endpoint, request, result, (epoch, floor)).WaitAsync(cancellation).ConfigureAwait(false);
+                        await Pool.History!.CheckAsync(attempt.Endpoint, request, result, (epoch, floor)).WaitAsync(cancellation).ConfigureAwait(false);
 
                     // A duplex call is open before the server has answered.
                     if (request is not null)
-                        endpoint.Succeeded();
+                        attempt.Endpoint.Succeeded();
                     return result;
                 }
                 catch (CallException failure)
                 {
                     if (epoch is not null)
-                        await Pool.History!.CheckRefusalAsync(endpoint, request, failure).WaitAsync(cancellation).ConfigureAwait(false);
-                    repetition ??= new(this, method.Path, request, write, options, startedAt);
-                    await repetition.AfterAsync(failure, endpoint, token, cancellation).ConfigureAwait(false);
+                        await Pool.History!.CheckRefusalAsync(attempt.Endpoint, request, failure).WaitAsync(cancellation).ConfigureAwait(false);
+                    await call.AfterAsync(attempt, failure).ConfigureAwait(false);
                 }
             }
         }
         catch (CallException failure)
         {
-            throw FailureKinds.Typed(write?.Conclude(failure) ?? failure, method.Path, repetition is { MayHaveWritten: true }).Explained(Caller, request);
+            throw call.Conclude(failure);
         }
     }
 

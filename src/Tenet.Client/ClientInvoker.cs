@@ -209,7 +209,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     private bool UsesTls(string endpoint) => EndpointAddress.UsesTls(endpoint, _channels.Tls is not null);
 
     /// <summary>Completes when there are endpoints, and gets the user's token.</summary>
-    private ValueTask<string?> TokenAsync(string path, CallOptions options, CancellationToken cancellation)
+    internal ValueTask<string?> TokenAsync(string path, CallOptions options, CancellationToken cancellation)
     {
         Task ready = ReadyAsync(options, cancellation);
         if (!ready.IsCompletedSuccessfully)

@@ -78,7 +78,7 @@ internal static class KeepAliveStream
             if (calls.Pool.Count == 1)
                 throw;
         }
-        catch (CallException end) when (end.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Unknown || calls.Credentials.IsRefusal(end.Message))
+        catch (CallException end) when (end.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Unknown || calls.Credentials.IsRefusal(end))
         {
             // After a refused token, the next stream logs in again.
         }

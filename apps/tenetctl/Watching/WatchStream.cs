@@ -146,7 +146,7 @@ internal sealed class WatchStream : IAsyncDisposable
     /// <summary>A member refuses a watcher whose stream was opened with an expired token. The next stream then logs in again.</summary>
     private bool DropsRefusedToken(WatchResponse created)
     {
-        bool isRefused = _calls.Credentials.CanRefresh && _calls.Credentials.IsRefusal(created.CancelReason.Split("desc = ")[^1]);
+        bool isRefused = _calls.Credentials.CanRefresh && _calls.Credentials.IsRefusal(CancelReason.Parse(created.CancelReason));
         _refusedTokens = isRefused ? _refusedTokens + 1 : 0;
         if (!isRefused || _refusedTokens > RefusedTokensMax)
             return false;

@@ -112,7 +112,7 @@ public sealed class Maintenance
                 await _invoker.At(endpoint).UnaryAsync(MaintenanceMethods.MoveLeader, new MoveLeaderRequest { TargetID = memberId }, _options, cancellation).ConfigureAwait(false);
                 return;
             }
-            catch (CallException refusal) when (refusal.Message == EtcdErrors.NotLeader.Message || refusal.Code == StatusCode.DeadlineExceeded)
+            catch (CallException refusal) when (refusal.Reason == Reason.NotLeader || refusal.Code == StatusCode.DeadlineExceeded)
             {
                 last = refusal;
             }

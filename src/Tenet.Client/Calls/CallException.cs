@@ -15,6 +15,9 @@ public class CallException(StatusCode code, string message, Exception? inner = n
     /// <summary>True if the request certainly did not reach a server, so that it is safe to repeat.</summary>
     public bool NeverSent { get; init; }
 
+    /// <summary>What the text says. The client decides by this and by the code, never by the text itself.</summary>
+    internal Reason Reason => Reasons.Of(Code, Message);
+
     /// <summary>Why no connection could be opened; null if that is not the failure. See <see cref="ConnectionFault.Of"/>.</summary>
     internal ConnectionFault? Fault { get; init; }
 

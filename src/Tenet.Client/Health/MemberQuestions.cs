@@ -52,13 +52,13 @@ internal sealed class MemberQuestions(SurveyLink link)
             Task<MemberReply<AuthenticateResponse>> login = await Task.WhenAny(logins).ConfigureAwait(false);
             logins.Remove(login);
             (AuthenticateResponse? answer, CallException? failure) = await login.ConfigureAwait(false);
-            if (failure is null || failure.Message == EtcdErrors.AuthNotEnabled.Message)
+            if (failure is null || failure.Reason == Reason.AuthNotEnabled)
             {
                 Credentials.Accept(_token = answer?.Token);
                 return true;
             }
 
-            if (failure.Message == EtcdErrors.AuthFailed.Message)
+            if (failure.Reason == Reason.LoginFailed)
                 throw FailureKinds.Typed(failure);
             _withoutLogin = $"the login has failed: {GapOf(failure).Text}";
         }
@@ -147,20 +147,19 @@ internal sealed class MemberQuestions(SurveyLink link)
         MemberReply<TResponse> reply = await MemberCall.TryAsync(
             () => link.Invoker.AtListed(link.Named(url)).Pool.All[0].Channel.UnaryAsync(method, request, options, withToken ? _token : null, link.Cancellation),
             link.Cancellation).ConfigureAwait(false);
-        if (reply.Failure is { } failure && Credentials.IsRefusal(failure.Message))
+        if (reply.Failure is { } failure && Credentials.IsRefusal(failure))
             _isTokenRefused = true;
         return reply;
     }
 
-    private static bool HasTimedOut(CallException failure) =>
-        failure.Message.Contains(EtcdErrors.ContextDeadlineExceeded.Message, StringComparison.Ordinal) || failure.GetBaseException() is TimeoutException;
+    private static bool HasTimedOut(CallException failure) => Reasons.NamesTimeout(failure) || failure.GetBaseException() is TimeoutException;
 
     private SurveyGap GapOf(CallException failure)
     {
         string cause = failure.Fault?.Cause ?? failure.Message;
         (string kind, string text) = failure.Code switch
         {
-            _ when failure.Message == EtcdErrors.UserNameIsEmpty.Message => (Gaps.Login, _withoutLogin),
+            _ when failure.Reason == Reason.NoUser => (Gaps.Login, _withoutLogin),
             StatusCode.Unauthenticated => (Gaps.Login, "it does not know this login, so it may be cut off or stalled"),
             StatusCode.Unimplemented => (Gaps.Missing, "it runs etcd or an older Tenet"),
             StatusCode.PermissionDenied => (Gaps.Denied, "only root may see this"),

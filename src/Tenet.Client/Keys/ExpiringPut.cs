@@ -1,6 +1,5 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client;
@@ -26,7 +25,7 @@ internal static class ExpiringPut
     }
 
     private static bool HasWrittenNothing(CallException refusal) =>
-        refusal is AccessDeniedException or TooLargeException || FailureKinds.IsFullPrefix(refusal) || refusal.Message == EtcdErrors.KeyNotFound.Message;
+        refusal is AccessDeniedException or TooLargeException || refusal.Reason is Reason.FullPrefix or Reason.KeyNotFound;
 
     private static async Task<long> GrantAsync(ClientInvoker calls, TimeSpan timeToLive, CallOptions options, CancellationToken cancellation)
     {

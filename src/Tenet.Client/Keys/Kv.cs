@@ -124,7 +124,7 @@ public sealed class Kv
         {
             return await _invoker.UnaryAsync(KvMethods.Range, request, _options, cancellation).ConfigureAwait(false);
         }
-        catch (CallException refusal) when (!isFirst && refusal.Message == EtcdErrors.FutureRevision.Message)
+        catch (CallException refusal) when (!isFirst && refusal.Reason == Reason.FutureRevision)
         {
             // The first page was read at this revision, so the scan has to start again.
             throw new RevisionCompactedException(refusal.Code, refusal.Message, refusal);

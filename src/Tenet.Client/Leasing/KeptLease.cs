@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
 using Tenet.Client.Observability;
 using Tenet.Client.Routing;
-using Tenet.Protocol.Errors;
 
 namespace Tenet.Client;
 
@@ -72,7 +71,7 @@ public sealed class KeptLease : IAsyncDisposable
     internal RoutedEndpoint? UnansweredAt { get; private set; }
 
     /// <summary>True if the user has lacked the permission to renew it since the last answer.</summary>
-    internal bool WasRefused => Denial?.Message == EtcdErrors.PermissionDenied.Message;
+    internal bool WasRefused => Denial?.Reason == Reason.PermissionDenied;
 
     /// <summary>How the cluster has refused the user or its permission since the last answer; null if it has not.</summary>
     internal AccessDeniedException? Denial => _lastFailure as AccessDeniedException;

@@ -76,9 +76,9 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
         }
         catch (CallException failure)
         {
-            if (invoker.Credentials.IsRefusal(failure.Message))
+            if (invoker.Credentials.IsRefusal(failure))
                 invoker.Credentials.Forget(token);
-            if (failure.Message == EtcdErrors.PermissionDenied.Message && !invoker.Pool.IsForeign(endpoint))
+            if (failure.Reason == Reason.PermissionDenied && !invoker.Pool.IsForeign(endpoint))
                 RefuseFirst(failure);
             else
                 Reschedule(DeniesUser(failure) ? FailureKinds.Typed(failure) : failure);
@@ -90,7 +90,7 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
 
     /// <summary>True if the leases' own cluster refuses the user, and no new token can help. Renewals also try endpoints of unknown clusters.</summary>
     private bool DeniesUser(CallException failure) =>
-        FailureKinds.IsDenied(failure) && !invoker.Credentials.IsRefusal(failure.Message) && endpoint.ClusterId == leases[0].Epoch.ClusterId;
+        FailureKinds.IsDenied(failure) && !invoker.Credentials.IsRefusal(failure) && endpoint.ClusterId == leases[0].Epoch.ClusterId;
 
     private void Reschedule(Exception failure)
     {
@@ -118,7 +118,7 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
         {
             token = channel.Unary(AuthMethods.Authenticate, invoker.Credentials.Login, _limit.Token).Token;
         }
-        catch (CallException refusal) when (refusal.Message == EtcdErrors.AuthNotEnabled.Message)
+        catch (CallException refusal) when (refusal.Reason == Reason.AuthNotEnabled)
         {
             token = null;
         }

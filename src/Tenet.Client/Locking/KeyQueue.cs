@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
 using Tenet.Client.Routing;
-using Tenet.Protocol.Errors;
 
 namespace Tenet.Client;
 
@@ -92,7 +91,7 @@ internal sealed class KeyQueue(TenetClient client, TimeSpan callTimeout, ILogger
         {
             throw LeaseLost(lease, rule, failure);
         }
-        catch (CallException refusal) when (refusal.Message == EtcdErrors.LeaseNotFound.Message)
+        catch (CallException refusal) when (refusal.Reason == Reason.LeaseNotFound)
         {
             throw LeaseLost(lease, rule, refusal);
         }

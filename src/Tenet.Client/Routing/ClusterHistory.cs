@@ -67,7 +67,7 @@ internal sealed class ClusterHistory : IDisposable
     public Task CheckRefusalAsync(RoutedEndpoint endpoint, object? request, CallException refusal)
     {
         bool hasSeen = request is RangeRequest read && read.Revision <= Current.Revision;
-        return hasSeen && refusal.Message == EtcdErrors.FutureRevision.Message ? TryExamineAsync(endpoint) : Task.CompletedTask;
+        return hasSeen && refusal.Reason == Reason.FutureRevision ? TryExamineAsync(endpoint) : Task.CompletedTask;
     }
 
     /// <summary>Completes if the endpoint serves the current history, which may be a new one by then. Concurrent callers share the work.</summary>

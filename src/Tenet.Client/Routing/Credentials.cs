@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using Tenet.Client.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client.Routing;
@@ -103,14 +102,14 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
         }
     }
 
-    /// <summary>True if a call that was refused with this text had no effect, and may pass when it is sent again.</summary>
-    public bool IsRefusal(string text)
+    /// <summary>True if a call that was refused like this had no effect, and may pass when it is sent again.</summary>
+    public bool IsRefusal(CallException failure) => failure.Reason switch
     {
         // Users or roles changed during the call. That also meets a user who is named by a certificate. Only a fixed token may stay old.
-        if (text == EtcdErrors.AuthOldRevision.Message)
-            return string.IsNullOrEmpty(fixedToken);
-        return CanRefresh && (text == EtcdErrors.InvalidAuthToken.Message || text == EtcdErrors.UserNameIsEmpty.Message);
-    }
+        Reason.OldAuthRevision => string.IsNullOrEmpty(fixedToken),
+        Reason.InvalidToken or Reason.NoUser => CanRefresh,
+        _ => false,
+    };
 
     /// <summary>Discards a refused token, unless it has been replaced already.</summary>
     public void Forget(string? refused)
@@ -126,7 +125,7 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
         {
             Accept((await authenticate(Login, cancellation).ConfigureAwait(false)).Token);
         }
-        catch (CallException refusal) when (refusal.Message == EtcdErrors.AuthNotEnabled.Message)
+        catch (CallException refusal) when (refusal.Reason == Reason.AuthNotEnabled)
         {
             Accept(null);
         }

@@ -1,5 +1,6 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
@@ -41,4 +42,20 @@ internal static class RepeatableMethods
         LeaseGrantRequest { ID: not 0 } or LeaseRevokeRequest or MoveLeaderRequest or AlarmRequest { Action: not AlarmRequest.Types.AlarmAction.Get } => true,
         _ => !Contains(path, request),
     };
+
+    /// <summary>The path at which a write takes an ID, so that it can be repeated (docs/spec/writes.md); null for any other call.</summary>
+    public static string? PathWithId(string path, object? request)
+    {
+        MethodRoute? route = request switch
+        {
+            PutRequest => Routes.PutOnce,
+            DeleteRangeRequest => Routes.DeleteRangeOnce,
+            TxnRequest txn when RequestKinds.ChangesKeys(txn) => Routes.TxnOnce,
+            CompactionRequest => Routes.CompactOnce,
+            LeaseGrantRequest { ID: not 0 } => Routes.LeaseGrantOnce,
+            LeaseRevokeRequest => Routes.LeaseRevokeOnce,
+            _ => null,
+        };
+        return route?.StandsFor?.Path == path ? route.Path : null;
+    }
 }

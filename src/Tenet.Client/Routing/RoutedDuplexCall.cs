@@ -98,7 +98,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
     {
         if ((failure.Code == StatusCode.Unavailable || FailureKinds.IsLearner(failure)) && !_invoker.IsDisposed)
             _endpoint!.Failed(failure);
-        if (_invoker.Credentials.IsRefusal(failure.Message))
+        if (_invoker.Credentials.IsRefusal(failure))
             _invoker.Credentials.Forget(_token);
     }
 }

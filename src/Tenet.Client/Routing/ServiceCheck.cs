@@ -50,7 +50,7 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
         {
             // etcd and its proxies report a timeout with several codes.
             bool hasTimedOut = FailureKinds.MayHaveRun(failure) && failure.Code != StatusCode.Unavailable;
-            if (HasSimpleToken && (hasTimedOut || credentials.IsRefusal(failure.Message)))
+            if (HasSimpleToken && (hasTimedOut || credentials.IsRefusal(failure)))
                 credentials.Forget(token);
         }
 
@@ -82,7 +82,7 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
         {
             return await IdentifyAsync(channel, token).ConfigureAwait(false);
         }
-        catch (CallException refusal) when (credentials.CanRefresh && credentials.IsRefusal(refusal.Message))
+        catch (CallException refusal) when (credentials.CanRefresh && credentials.IsRefusal(refusal))
         {
             // This token is not shared with other calls: it may be one of another cluster.
             AuthenticateResponse login = await channel.UnaryAsync(AuthMethods.Authenticate, credentials.Login, _login).ConfigureAwait(false);
@@ -98,7 +98,7 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
         {
             return await ReadAsync(channel, token).ConfigureAwait(false);
         }
-        catch (CallException refusal) when (refusal.Message == EtcdErrors.PermissionDenied.Message)
+        catch (CallException refusal) when (refusal.Reason == Reason.PermissionDenied)
         {
             return (await channel.UnaryAsync(KvMethods.Txn, s_emptyWrite, Limited, token, CancellationToken.None).ConfigureAwait(false)).Header ?? new();
         }

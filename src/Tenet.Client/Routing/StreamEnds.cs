@@ -12,9 +12,9 @@ internal static class StreamEnds
     /// <summary>True if a stream that ended like this may be opened again.</summary>
     public static bool MayReopen(CallException end, ClientInvoker invoker) => !invoker.IsDisposed && !IsAtOnlyLearner(end, invoker) &&
         (end.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled
-         || end.Message == EtcdErrors.NotCapable.Message
+         || end.Reason == Reason.NotCapable
          || FailureKinds.IsLearner(end)
-         || invoker.Credentials.IsRefusal(end.Message));
+         || invoker.Credentials.IsRefusal(end));
 
     /// <summary>True if the only endpoint is a learner. A standby stays one, so the stream's owner would wait for ever.</summary>
     private static bool IsAtOnlyLearner(CallException end, ClientInvoker invoker) => FailureKinds.IsLearner(end) && invoker.Pool.Count == 1;

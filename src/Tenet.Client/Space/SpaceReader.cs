@@ -2,7 +2,6 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Client.Past.Reading;
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
@@ -88,7 +87,7 @@ internal sealed class SpaceReader(ClientInvoker invoker, CallOptions bounded, Ca
         {
             return await invoker.UnaryAsync(MaintenanceMethods.Status, new(), bounded, cancellation).ConfigureAwait(false);
         }
-        catch (CallException failure) when (failure.Message == EtcdErrors.PermissionDenied.Message)
+        catch (CallException failure) when (failure.Reason == Reason.PermissionDenied)
         {
             return null;
         }

@@ -30,7 +30,7 @@ internal sealed class PlanOutcome
     /// <summary>Why the run ended early; null if it did not.</summary>
     public Exception? Stop { get; set; }
 
-    public bool IsStoppedByFullPrefix => Stop is CallException refusal && FailureKinds.IsFullPrefix(refusal);
+    public bool IsStoppedByFullPrefix => Stop is CallException { Reason: Reason.FullPrefix };
 
     /// <summary>The revisions that the run is known to have written.</summary>
     public RevisionSet Revisions { get; } = new();

@@ -76,7 +76,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     /// <summary>True if other keys of the batch may still be written. To put a key with a lease, a user must be allowed to write all keys of that lease.</summary>
     private static bool MayConcernSome(CallException refusal, Change[] batch) =>
         refusal is TooLargeException
-        || refusal.Message == EtcdErrors.LeaseNotFound.Message
+        || refusal.Reason == Reason.LeaseNotFound
         || (refusal.Code == StatusCode.PermissionDenied && batch.Any(static change => change.After is { Lease: not 0 }));
 
     private static long GuardOf(Pair? key) => key?.ModRevision ?? 0;
@@ -201,7 +201,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
                 throw;
             await SplitAsync(batch, refusal);
         }
-        catch (CallException refusal) when (FailureKinds.IsFullPrefix(refusal) && _inDoubt.Length == 0)
+        catch (CallException refusal) when (refusal.Reason == Reason.FullPrefix && _inDoubt.Length == 0)
         {
             if (_freesSpaceFirst)
                 throw;
@@ -326,7 +326,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         }
 
         int half = (batch.Length + 1) / 2;
-        if (refusal.Message == EtcdErrors.TooManyOps.Message)
+        if (refusal.Reason == Reason.TooManyOperations)
             _operationsMax = Math.Min(_operationsMax, half);
         else if (refusal is TooLargeException)
             _bytesMax = Math.Min(_bytesMax, batch.Sum(SizeOf) / 2);
