@@ -46,13 +46,15 @@ internal sealed class SimCall : CallContext, ICallOwner, IMethodVisitor<Task>
     {
         Receive(request);
         long startedAt = _connection.Server.Machine.Clock.GetTimestamp();
+        if (_head.IsWrite)
+            _connection.Server.Outcomes?.Began(Account);
         EtcdError shed = Account.Connection.Ledger.ShedReason;
         EtcdError? status = Account.Budget.Admits(Account) ? await HandleAsync() : shed;
         status = Account.Failure = Account.ShedReason ?? status;
         _connection.Server.World.Calls.Add(CallEvent.Shed, status == shed);
         _connection.Server.World.Calls.Add(CallEvent.CutOff, status == LimitErrors.RevisionLost);
         if (_head.IsWrite)
-            _connection.Server.Outcomes?.Ended(_head, startedAt, status, Cancellation.IsCancellationRequested);
+            _connection.Server.Outcomes?.Ended(_head, Account, startedAt, status, Cancellation.IsCancellationRequested);
 
         // A watch never ends with OK. Locks open one after another within one call, so it must clean up all the same.
         AccountChecker.HandlerEnded(_connection.Server, Account, isComplete: status is null || Method == CallHead.Watch);

@@ -1,3 +1,4 @@
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
 using Tenet.Server;
 using Tenet.Server.Messages;
@@ -21,13 +22,15 @@ internal sealed class OutcomeChecker(SimProcess process)
     /// <summary>When the proposals began that were under way at a change of leader, until it is known whether they are judged.</summary>
     private readonly Dictionary<ulong, long> _across = [];
 
+    /// <summary>The open writes, and the last time at which each had no proposal while writes waited for space.</summary>
+    private readonly Dictionary<CallAccount, long> _waitedForSpaceAt = [];
+
     private bool _hadLeader;
     private ulong _leaderTerm;
     private long _nextLookAt;
     private long _snapshotAt = long.MinValue;
     private long _leaderlessAt = long.MinValue;
     private long _besideOlderAt = long.MinValue;
-    private long _waitedForSpaceAt = long.MinValue;
 
     /// <summary>The last time at which the process was served for long enough, and when that service began.</summary>
     private (long Since, long Until) _served;
@@ -49,7 +52,7 @@ internal sealed class OutcomeChecker(SimProcess process)
         _service.Look(now);
         NoteLeader(now);
         if (Engine.Space.Waits.Length > 0)
-            _waitedForSpaceAt = now;
+            NoteWaitsForSpace(now);
         if (now - _service.Enough < _service.Since)
             return;
         _served = (_service.Since, now);
@@ -63,9 +66,12 @@ internal sealed class OutcomeChecker(SimProcess process)
             Fail($"still waits for request {stuck.Id:x} after {Seconds(now - stuck.StartedAt)}, and has been served for {Seconds(now - _service.Since)}");
     }
 
+    public void Began(CallAccount write) => _waitedForSpaceAt[write] = long.MinValue;
+
     /// <summary>The call of a write has ended in the process; the status is null for OK.</summary>
-    public void Ended(CallHead call, long startedAt, EtcdError? status, bool isCancelled)
+    public void Ended(CallHead call, CallAccount account, long startedAt, EtcdError? status, bool isCancelled)
     {
+        _waitedForSpaceAt.Remove(account, out long waitedForSpaceAt);
         bool isTimeout = status == EtcdErrors.Timeout || status == EtcdErrors.TimeoutDueToLeaderFail || status == EtcdErrors.TimeoutDueToConnectionLost
             || status == EtcdErrors.ContextDeadlineExceeded;
         if (!isTimeout && status != EtcdErrors.RequestCanceled)
@@ -78,7 +84,7 @@ internal sealed class OutcomeChecker(SimProcess process)
         bool isEarly = isTimeout && !mayEndEarly && Now - startedAt < process.Machine.Options.RequestTimeout.Ticks;
 
         // A call may have spent its time in the admission, waiting for space. Its proposal is judged after each turn, from its own start.
-        long served = _served.Until - Math.Max(_served.Since, Math.Max(startedAt, _waitedForSpaceAt));
+        long served = _served.Until - Math.Max(_served.Since, Math.Max(startedAt, waitedForSpaceAt));
         if (excuse is null && (isEarly || (isTimeout && served > _service.Enough)))
             Fail($"ends {call.Path} after {Seconds(Now - startedAt)}, of which it was served for {Seconds(Math.Max(served, 0))}: {status!.Message}");
         Counts.Add(excuse ?? CallEvent.UnknownWithoutService, call.Write is null);
@@ -87,6 +93,12 @@ internal sealed class OutcomeChecker(SimProcess process)
     private static string Seconds(long ticks) => $"{TimeSpan.FromTicks(ticks).TotalSeconds:F2} s";
 
     private CallEvent? ExcuseSince(long startedAt) => _snapshotAt >= startedAt ? CallEvent.UnknownAfterSnapshot : WasBesideOlderSince(startedAt) ? CallEvent.UnknownBesideOlder : null;
+
+    private void NoteWaitsForSpace(long now)
+    {
+        foreach (CallAccount write in _waitedForSpaceAt.Keys.Except(Waiting(long.MaxValue).Select(static request => request.Account).OfType<CallAccount>()).ToList())
+            _waitedForSpaceAt[write] = now;
+    }
 
     private void NoteLeader(long now)
     {

@@ -33,10 +33,10 @@ internal sealed class RecallChecker(SimProcess process)
             Fail($"has lost a result whose history is there, and whose user may read it: {write}");
     }
 
-    /// <summary>A full table drops its older half. A member with a damaged database skips entries. One without markers knows no ticket.</summary>
+    /// <summary>A full table drops its older half. A member with a damaged database skips entries. A snapshot can leave one without markers.</summary>
     private bool MayHaveForgotten(ulong ticketIndex)
     {
-        if (process.Member!.Engine.State.History.Markers.Count == 0)
+        if (process.Member!.Engine.State.History.Markers.Count == 0 && process.Machine is { HasGotSnapshot: true } or { Injury.WasEverStruck: true })
             return true;
         long outcomesMax = _world.Plan.Calls.OutcomesMax ?? process.Member.Engine.Data.Memory.Plan.OutcomeBytes / WriteOutcomes.EntryBytes;
         bool hasSwitchedAuth = Reference.AuthSince(ticketIndex).Any(auth => auth.IsOn != Reference.Auth.IsOn);

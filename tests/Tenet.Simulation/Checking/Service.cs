@@ -60,9 +60,9 @@ internal sealed class Service
             following += !voter.IsLearner && _world.FindByUrl(voter.PeerUrls[0]) is { } machine && machine.MemberId == voter.Id && Follows(machine, leader) ? 1 : 0;
         }
 
-        // A leader that hands over takes no writes, one whose log is crowded takes no large ones, and a member that was removed gets none through.
+        // A leader that hands over takes no writes, and a member that was removed gets none through.
         bool belong = engine.Data.Members.Current.Find(leader.MemberId) is not null && engine.Data.Members.Current.Find(_process.Machine.MemberId) is not null;
-        return 2 * following > voters && belong && !engine.Node.IsTransferring && !engine.State.IsLogCrowded && Follows(leader, leader);
+        return 2 * following > voters && belong && !engine.Node.IsTransferring && Follows(leader, leader);
     }
 
     private bool Follows(SimMember machine, SimMember leader)

@@ -52,6 +52,9 @@ internal sealed class SimMember
     /// <summary>The size of that disk.</summary>
     public long DiskBytes { get; private set; }
 
+    /// <summary>True once one of its processes has received a leader's snapshot.</summary>
+    public bool HasGotSnapshot { get; set; }
+
     /// <summary>Why it could not take a leader's snapshot; empty if it has taken one since.</summary>
     public string LastSnapshotFailure { get; set; } = "";
 

@@ -252,7 +252,7 @@ internal sealed class SimProcess
             || (failure is HealingRestartException && Member?.Engine.Healing.Log.IsRemoved == true && !Machine.Injury.WasEverStruck);
         bool excused = failure switch
         {
-            _ when isRemoved => World.Plan.ChangesMembers,
+            _ when isRemoved => World.Plan.ChangesMembers && World.RemovedIds.Contains(Machine.MemberId),
 
             // What a power cut leaves is to be read. So damage that nobody has done is a fault of the member, also if it could heal.
             CorruptionException => Machine.Injury.WasEverStruck || HasReceivedDamage(failure),

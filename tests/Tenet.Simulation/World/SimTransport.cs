@@ -45,6 +45,7 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
             _urls[member.Id] = member.PeerUrls[0];
         foreach (ulong removed in members.Removed)
             _remotes.Remove(removed);
+        process.World.RemovedIds.UnionWith(members.Removed.Select(static id => (ulong)id));
         foreach (SimMember target in _urls.Values.Select(process.World.FindByUrl).OfType<SimMember>())
             Network.OpenStreams(process, target);
     }

@@ -89,7 +89,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         if (_ended)
             return;
         _world.Trace.Add(_world.Now, TraceKind.Snapshot, to.Name, (long)snapshot.Message.Snapshot.Index, 0, "is there");
-        to.LastSnapshotFailure = "";
+        (to.LastSnapshotFailure, to.HasGotSnapshot) = ("", true);
         _target!.Recall.Skips(snapshot.Message.Snapshot.Index);
         _incoming.Dispose();
         _incoming = null;

@@ -68,6 +68,9 @@ internal sealed partial class World
 
     public WorldPlan Plan { get; }
 
+    /// <summary>The members whose removal any member has applied.</summary>
+    public HashSet<ulong> RemovedIds { get; } = [];
+
     /// <summary>The world's own time, in ticks from its beginning.</summary>
     public long Now { get; private set; }
 
@@ -262,8 +265,12 @@ internal sealed partial class World
         bool changes = Plan.ChangesMembers;
         return failure.Message == MemberRemovedException.Line
             ? changes
-            : member.Options.InitialClusterState == InitialClusterState.Existing && (changes || member.Injury.ToLog || member is { Options.IsStandby: true, MemberId: 0 });
+            : CannotJoin(failure.Message) && member.Options.InitialClusterState == InitialClusterState.Existing && (changes || member.Injury.ToLog || member is { Options.IsStandby: true, MemberId: 0 });
     }
+
+    /// <summary>No peer answers, a peer lists other members than the operator has seen, or none has a cluster version yet.</summary>
+    private static bool CannotJoin(string failure) => failure.StartsWith("cannot fetch cluster info from peer urls", StringComparison.Ordinal)
+        || failure.StartsWith("error validating peerURLs", StringComparison.Ordinal) || failure == "incompatible with current running cluster";
 
     /// <summary>A member that clients know of.</summary>
     public SimMember PickForClient(SeededRandom random)
