@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Tenet.Client;
 using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.Protocol.Errors;
 
 namespace Tenet.Ctl.Connection;
 
@@ -8,6 +10,7 @@ namespace Tenet.Ctl.Connection;
 internal sealed class BulkCalls(Session session, GlobalFlags flags)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
 
     private readonly TimeSpan _timeout = flags.CommandTimeout.IsGiven ? flags.CommandTimeout.Value : TimeSpan.FromMinutes(5);
 
@@ -31,6 +34,25 @@ internal sealed class BulkCalls(Session session, GlobalFlags flags)
                 await PauseAsync();
             }
         }
+    }
+
+    /// <summary>Waits for the command's work while a member answers. The work's own calls would wait for a lost one until their long timeout.</summary>
+    /// <exception cref="CallException">The work has failed, or no member has answered within the usual timeout.</exception>
+    public async Task WhileReachableAsync(Task work)
+    {
+        while (await Task.WhenAny(work, Task.Delay(ProbeInterval)) != work)
+        {
+            try
+            {
+                await await Task.WhenAny(work, session.Calls.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation));
+            }
+            catch (CallException refusal) when (refusal.Code != StatusCode.DeadlineExceeded && ConnectionFault.Of(refusal) is null)
+            {
+                // A refusal is an answer too.
+            }
+        }
+
+        await work;
     }
 
     public bool HasTime(long startedAt) => Stopwatch.GetElapsedTime(startedAt) < _timeout;

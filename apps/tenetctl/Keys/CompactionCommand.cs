@@ -43,7 +43,7 @@ internal static class CompactionCommand
         session.WritesWarnings = false;
         try
         {
-            await calls.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = isPhysical });
+            await calls.WhileReachableAsync(calls.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = isPhysical }));
         }
         catch (RevisionCompactedException)
         {

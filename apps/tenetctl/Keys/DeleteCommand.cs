@@ -20,7 +20,7 @@ internal static class DeleteCommand
                 Removes the specified key or range of keys [key, range_end).
 
                 --in-parts deletes a range of any size in several revisions, and needs permission to read it. Keys that are created meanwhile may
-                remain. --command-timeout applies to each call, and its default is 5m once the cluster has answered.
+                remain. --command-timeout applies to each call, and its default is 5m for as long as a member answers.
 
                 If the member has no space to record a part, --in-parts compacts the history of all keys at the current revision, and says so.
                 After that, only a backup can undo earlier changes.

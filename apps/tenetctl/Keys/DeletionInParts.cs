@@ -32,11 +32,7 @@ internal sealed class DeletionInParts(Session session, BulkCalls calls, KeySpan 
         session.WritesWarnings = false;
         try
         {
-            await DeleteAllAsync(_total.Header.Revision);
-
-            // The last parts alone can keep the member nearly full, and the deletion cannot be undone anyway.
-            if (_hasCompacted)
-                await CompactAsync("The last parts took space too.");
+            await calls.WhileReachableAsync(DeleteAllAsync(_total.Header.Revision));
             return _total;
         }
         catch (UndoException refusal)
@@ -64,6 +60,10 @@ internal sealed class DeletionInParts(Session session, BulkCalls calls, KeySpan 
             // The filter ends a race with a writer. It is not always on, because etcd reads the whole range for it.
             request.MaxCreateRevision = hasOldKeys ? 0 : startRevision;
         }
+
+        // The last parts alone can keep the member nearly full, and the deletion cannot be undone anyway.
+        if (_hasCompacted)
+            await CompactAsync("The last parts took space too.");
     }
 
     private async Task DeleteAsync(ReadOnlyMemory<ByteString> keys)

@@ -19,7 +19,7 @@ internal static class LeaseRevokeCommand
 
                 --unused revokes all leases that have no keys, also those that a client still renews. Such a client loses its session: renewals,
                 puts and locks with that lease fail until it gets a new one. Each lease is checked just before its revocation, and a key that is
-                attached between the two is deleted. --command-timeout applies to each call, and its default is 5m once the cluster has answered.
+                attached between the two is deleted. --command-timeout applies to each call, and its default is 5m for as long as a member answers.
                 """,
             Example = "tenetctl lease revoke 694d77aa9e38260f",
         };

@@ -34,9 +34,12 @@ internal sealed class UnusedLeases(Session session, BulkCalls calls)
         session.WritesWarnings = false;
         try
         {
-            LeaseLeasesResponse all = await calls.CallAsync(LeaseMethods.LeaseLeases, new());
+            Task<LeaseLeasesResponse> listing = calls.CallAsync(LeaseMethods.LeaseLeases, new());
+            await calls.WhileReachableAsync(listing);
+            LeaseLeasesResponse all = await listing;
             await Task.Delay(TimeToAttach, session.Cancellation);
-            await Parallel.ForEachAsync(all.Leases, new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce }, (lease, _) => RevokeIfUnusedAsync(lease.ID));
+            await calls.WhileReachableAsync(
+                Parallel.ForEachAsync(all.Leases, new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce }, (lease, _) => RevokeIfUnusedAsync(lease.ID)));
             return (all.Header, _revoked);
         }
         catch (CallException failure)

@@ -139,6 +139,33 @@ public sealed class BulkRemovalTests : IAsyncLifetime
         Assert.Equal(ExitCode.Error, (await _member.TryAsync("compaction", "2")).ExitCode);
     }
 
+    [Theory]
+    [Trait("Run", "Long")]
+    [InlineData("del --in-parts --prefix /a/", "At least 32 keys were deleted")]
+    [InlineData("compaction --physical now", "")]
+    [InlineData("lease revoke --unused", "")]
+    public async Task A_member_that_is_lost_meanwhile_is_reported(string command, string progress)
+    {
+        await PutAsync("/a/", 100);
+        (TaskCompletionSource reached, TaskCompletionSource released, int pages) = (new(), new(), 0);
+        GrpcServer relay = await StartRelayAsync(request =>
+        {
+            if (request is not (CompactionRequest or LeaseLeasesRequest) && !(request is RangeRequest { Limit: > 0 } && ++pages > 1) && !reached.Task.IsCompleted)
+                return Task.CompletedTask;
+            reached.TrySetResult();
+            return released.Task;
+        });
+
+        // Its calls would wait for five minutes.
+        var result = await Tool.RunAsync([$"--endpoints={relay.Urls[0]}", .. command.Split(' ')]).WaitAsync(TimeSpan.FromMinutes(1));
+        released.SetResult();
+        await relay.DisposeAsync();
+
+        Assert.Equal((true, ExitCode.Error), (reached.Task.IsCompleted, result.ExitCode));
+        Assert.Contains("deadline exceeded", result.Error, StringComparison.Ordinal);
+        Assert.Contains(progress, result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Contradicting_arguments_are_refused()
     {
@@ -163,13 +190,18 @@ public sealed class BulkRemovalTests : IAsyncLifetime
 
     private async Task<(int ExitCode, string Out, string Error)> RelayAsync(string[] words, Func<object, Task> before)
     {
+        await using GrpcServer relay = await StartRelayAsync(before);
+        return await Tool.RunAsync([$"--endpoints={relay.Urls[0]}", "--dial-timeout=30s", "--command-timeout=30s", .. words]);
+    }
+
+    private async Task<GrpcServer> StartRelayAsync(Func<object, Task> before)
+    {
         Method[] methods =
         [
             Relay(KvMethods.Range, before), Relay(KvMethods.DeleteRange, before), Relay(KvMethods.Compact, before), Relay(ClusterMethods.MemberList, before),
             Relay(LeaseMethods.LeaseLeases, before), Relay(LeaseMethods.LeaseTimeToLive, before), Relay(LeaseMethods.LeaseRevoke, before),
         ];
-        await using GrpcServer relay = await GrpcServer.StartAsync(new() { Listeners = [new("http://127.0.0.1:0")], Methods = methods, Metrics = new MetricRegistry() });
-        return await Tool.RunAsync([$"--endpoints={relay.Urls[0]}", "--dial-timeout=30s", "--command-timeout=30s", .. words]);
+        return await GrpcServer.StartAsync(new() { Listeners = [new("http://127.0.0.1:0")], Methods = methods, Metrics = new MetricRegistry() });
     }
 
     private UnaryMethod<TRequest, TResponse> Relay<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, Func<object, Task> before)
