@@ -195,6 +195,16 @@ public sealed class WayOutTests
     }
 
     [Fact]
+    public void The_smallest_heap_takes_no_deletion_that_needs_more_than_the_budget_of_its_clients()
+    {
+        using TestMember member = TestMember.Started(configure: SmallHeap);
+        for (int part = 0; part < 3; part++)
+            PutAll(member, i => $"/{part / 2}/{part}{i:000}{new string('k', 1_000)}", 1_000, "");
+        Assert.Equal(LimitErrors.TooLargeToApply, member.Refused(() => member.Member.Kv.DeleteRange(Below("/"), member.Call)));
+        Assert.Equal(2_000, member.Run(Delete(member, "/0/")).Deleted);
+    }
+
+    [Fact]
     public void A_request_with_long_keys_makes_a_short_log_line() =>
         Assert.InRange(Telemetry.RequestText.Of(Puts(static _ => Large, 12, "", lease: 0)).Length, 1_000, 9_000);
 

@@ -109,6 +109,9 @@ internal readonly record struct MemoryPlan(long FirstHeapBytes)
     /// <summary>The most that one request can get, for a large deletion or sort.</summary>
     public long FreeBeside(long stateBytes) => Math.Max(HeapBytes / 24, HeapBytes / 4 * 3 - stateBytes);
 
+    /// <summary>The most that applying one write may take. In a small heap, the last quarter does not cover the fixed part.</summary>
+    public long ApplyBytesBeside(long stateBytes) => Math.Min(FreeBeside(stateBytes), Math.Max(BudgetBytesMin, HeapBytes - FixedBytes - stateBytes));
+
     private static long ShareOf(long limit)
     {
         if (limit > 0)

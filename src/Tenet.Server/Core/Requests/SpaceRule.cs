@@ -41,7 +41,7 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
         SpaceVerdict growth = cost.QuotaBytes > 0 ? JudgeGrowth(request, cost) : new(null);
         if (growth.Refusal is not null)
             return growth;
-        if (cost.ApplyBytes > 0 && cost.ApplyBytes > data.Memory.Free)
+        if (cost.ApplyBytes > 0 && cost.ApplyBytes > data.Memory.Plan.ApplyBytesBeside(data.Memory.Bytes))
             return new(request.AuthRoleDelete is null ? LimitErrors.TooLargeToApply : LimitErrors.RoleHasTooManyUsers);
         if (cost.DeletedKeys == 0)
             return growth;
