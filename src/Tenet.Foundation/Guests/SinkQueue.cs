@@ -118,6 +118,22 @@ internal abstract class SinkQueue<T>(SinkHealth health)
             queue.EndFlush(flushed);
     }
 
+    /// <summary>As <see cref="FlushAsync"/>, without the thread pool. A cancellation only ends the wait.</summary>
+    public void Flush(CancellationToken cancellation)
+    {
+        if (BeginFlush() is not { } flushed)
+            return;
+        try
+        {
+            flushed.Wait(FlushMax, cancellation);
+            EndFlush(flushed);
+        }
+        catch (OperationCanceledException)
+        {
+            // The sink has not had its time, so it is not overdue.
+        }
+    }
+
     /// <summary>Writes to the sink. It may hang or throw.</summary>
     protected abstract void Write(List<T> batch);
 

@@ -48,7 +48,7 @@ internal static class LimitErrors
         StatusCode.ResourceExhausted,
         "etcdserver: the lease has as many keys as this member can delete at once within its memory limit: use more leases, or raise the limit");
 
-    /// <summary>A compaction removed the revision while its answer was being sent. Read again, faster or in pages.</summary>
+    /// <summary>A compaction removed the revision while its answer was being sent, or its hash computed. Read again, faster or in pages.</summary>
     public static EtcdError RevisionLost { get; } = new(
         StatusCode.Unavailable,
         "etcdserver: the answer was cut off, because it was read too slowly and its revision has been compacted");

@@ -18,8 +18,14 @@ public sealed partial class Backend
 
     private volatile BackendDefragmentation? _defragmentation;
 
-    /// <summary>True during a defragmentation. The history is not compacted then.</summary>
+    /// <summary>True during a defragmentation.</summary>
     public bool IsDefragmenting => _defragmentation != null;
+
+    /// <summary>True while a defragmentation would have to remember each deleted record.</summary>
+    internal bool HoldsCompactions => _defragmentation is { IsObsolete: false };
+
+    /// <summary>Makes a running defragmentation obsolete, unless it has begun its rename. It waits for nothing. Any thread.</summary>
+    internal void AbandonDefragmentation() => _defragmentation?.BecomeObsolete();
 
     /// <summary>Defragments the file in one go. Any thread, but no other defragmentation may be running.</summary>
     /// <exception cref="IOException">
@@ -81,14 +87,15 @@ public sealed partial class Backend
         }
     }
 
-    internal bool Switch(BackendDefragmentation defragmentation)
+    internal bool Switch(BackendDefragmentation defragmentation, CancellationToken awaited)
     {
         lock (_commitGate)
         {
             if (defragmentation.IsObsolete)
                 return false;
             ThrowIfFailed();
-            defragmentation.CopyRest(_committed);
+            if (!defragmentation.TryCopyRest(_committed, awaited))
+                return false;
             _checkpoint?.CommitNote(defragmentation.Copy);
             FileReplacement.Replace(_files, defragmentation.Copy.Path, _path);
             try

@@ -6,7 +6,7 @@ namespace Tenet.State.Backends;
 
 /// <summary>
 /// A defragmentation (docs/spec/storage.md, 6.8, without its pause). <see cref="Step"/> copies a view of the file into a new file, and then copies
-/// later changes in rounds, each from a newer view. When little is left, <see cref="Switch"/> copies the rest between two commits and renames the
+/// later changes in rounds, each from a newer view. When little is left, <see cref="Switch()"/> copies the rest between two commits and renames the
 /// copy over the file.
 /// </summary>
 /// <remarks>
@@ -21,13 +21,16 @@ namespace Tenet.State.Backends;
 public sealed class BackendDefragmentation : IDisposable
 {
     /// <summary>The maximum number of operations left for the switch, which take some milliseconds.</summary>
-    private const long RestOperationsMax = 1_000;
+    private const int RestOperationsMax = 1_000;
 
     /// <summary>The maximum number of bytes left for the switch.</summary>
     private const long RestBytesMax = 1 << 20;
 
-    /// <summary>The maximum number of rounds. After that the rest is accepted as it is, because writes are as fast as the copy.</summary>
+    /// <summary>After so many rounds the switch is tried with a rest of any size, because writes are as fast as the copy.</summary>
     private const int RoundsMax = 64;
+
+    /// <summary>A large rest is copied in steps of so many times the small one. The switch can give way after each.</summary>
+    private const int RestStepFactor = 4;
 
     private const double FillPercent = 0.9;
 
@@ -57,12 +60,11 @@ public sealed class BackendDefragmentation : IDisposable
         _first = new BoltCopy(view.Transaction, copy, FillPercent);
     }
 
-    /// <summary>True if the file was replaced or closed, so that this copy is useless.</summary>
+    /// <summary>True if the file was replaced or closed, or a compaction could not wait, so that this copy is useless.</summary>
     public bool IsObsolete => _isObsolete;
 
     /// <summary>
-    /// Copies more of what is missing, in one durable transaction. Must not be called after it has returned false, or when the copy is
-    /// obsolete.
+    /// Copies more of what is missing, in one durable transaction. Must not be called when the copy is obsolete.
     /// </summary>
     /// <param name="operations">The maximum number of records.</param>
     /// <param name="bytes">The number of bytes after which the step ends.</param>
@@ -92,7 +94,10 @@ public sealed class BackendDefragmentation : IDisposable
     /// <exception cref="IOException">
     /// The switch failed. Either the file has not changed, or the backend is unusable and the member must stop.
     /// </exception>
-    public bool Switch() => _backend.Switch(this);
+    public bool Switch() => Switch(CancellationToken.None);
+
+    /// <summary>As <see cref="Switch()"/>. Once <paramref name="awaited"/> fires, it leaves a large rest to further steps, and returns false.</summary>
+    internal bool Switch(CancellationToken awaited) => _backend.Switch(this, awaited);
 
     /// <summary>Cancels the defragmentation if it has not switched, and releases the files that are not needed.</summary>
     public void Dispose()
@@ -115,7 +120,11 @@ public sealed class BackendDefragmentation : IDisposable
     internal long StepThatFits(long bytes) => _space.StepThatFits(bytes);
 
     /// <summary>Records a committed batch. Called under the backend's commit lock.</summary>
-    internal void OnCommitted(SealedBatch batch) => _missed.Add(batch);
+    internal void OnCommitted(SealedBatch batch)
+    {
+        if (!_isObsolete)
+            _missed.Add(batch);
+    }
 
     internal void BecomeObsolete() => _isObsolete = true;
 
@@ -123,20 +132,26 @@ public sealed class BackendDefragmentation : IDisposable
     internal void OnSwitched() => _hasSwitched = true;
 
     /// <summary>Copies everything that is missing. Called under the backend's commit lock, so that no commit is missed.</summary>
-    internal void CopyRest(CommittedState current)
+    /// <returns>False if it has given way.</returns>
+    internal bool TryCopyRest(CommittedState current, CancellationToken awaited)
     {
         Invariant.That(_firstIsDone && _round is null, $"a copy of the file is switched to before it is complete");
         TakeView(current);
         _round = _missed;
         _missed = new MissedChanges();
         if (_round.IsEmpty)
-            return;
+            return true;
 
         // A small rest may use the reserve: commits wait meanwhile, and the switch frees the old file.
         if (_round.Bytes > RestBytesMax)
             _space.Take(_view.Transaction, _round.Bytes);
-        bool more = CopyRound(int.MaxValue, long.MaxValue);
-        Invariant.That(!more, $"the rest of a copy did not end");
+        while (CopyRound(RestStepFactor * RestOperationsMax, RestStepFactor * RestBytesMax))
+        {
+            if (awaited.IsCancellationRequested)
+                return false;
+        }
+
+        return true;
     }
 
     private static byte[] LastRecord(CommittedState view)

@@ -84,7 +84,7 @@ public sealed partial class MvccStore
     {
         Invariant.That(limit > 0, $"a compaction batch of {limit} would never end");
         lock (_compactionRun)
-            return _backend.IsDefragmenting ? HasCompactionWork : RunBatchNeedsRun(limit);
+            return _backend.HoldsCompactions ? HasCompactionWork : RunBatchNeedsRun(limit);
     }
 
     /// <summary>

@@ -9,7 +9,8 @@ public sealed partial class MvccStore
 {
     /// <summary>
     /// Computes the hash of the history up to a revision (0: the current one). It reads every record, and hashes what it finds, as etcd
-    /// does. Any thread. The hash of a finished compaction comes from the cache.
+    /// does. Any thread. The hash of a finished compaction comes from the cache. A compaction that cannot wait for it makes it fail with
+    /// <see cref="LimitErrors.RevisionLost"/>.
     /// </summary>
     public Outcome<HashKvResult> HashKv(long revision) => HashFile(revision, isCompared: false, rest: null);
 
@@ -33,6 +34,7 @@ public sealed partial class MvccStore
         long compact;
         KeyIndex index;
         BackendRead read;
+        PinnedView pin;
         _indexLock.EnterReadLock();
         try
         {
@@ -41,7 +43,7 @@ public sealed partial class MvccStore
                 return refusal;
             if (revision == 0)
                 revision = _currentRevision;
-            _pins.Add(revision);
+            pin = PinForHash(revision);
             index = _index;
             read = _backend.OpenRead();
         }
@@ -52,16 +54,34 @@ public sealed partial class MvccStore
 
         try
         {
-            return HashHistory(index, read.Scan(Bucket.Key, [], isCompared), compact, revision, rest);
+            return UnlessRevoked(pin, HashHistory(index, read.Scan(Bucket.Key, [], isCompared), compact, revision, pin, rest));
         }
         finally
         {
             read.Dispose();
-            _pins.Remove(revision);
+            Unpin(pin);
         }
     }
 
-    private HashKvResult HashHistory(KeyIndex index, BackendCursor cursor, long compact, long revision, Action? rest)
+    /// <summary>Only the view holds up compactions. The other pin keeps the file of a spilled index open.</summary>
+    private PinnedView PinForHash(long revision)
+    {
+        PinnedView pin = new(_pins) { Revision = revision, CurrentRevision = _currentRevision, CompactRevision = _compactRevision, IsOfHash = true };
+        _pins.Add(pin);
+        _pins.Add(long.MaxValue);
+        return pin;
+    }
+
+    private void Unpin(PinnedView pin)
+    {
+        pin.Dispose();
+        _pins.Remove(long.MaxValue);
+    }
+
+    /// <summary>A view is revoked before the index is pruned. So a hash whose view is intact at its end has seen all that it needs.</summary>
+    private static Outcome<HashKvResult> UnlessRevoked(PinnedView pin, HashKvResult hash) => pin.IsRevoked ? LimitErrors.RevisionLost : hash;
+
+    private HashKvResult HashHistory(KeyIndex index, BackendCursor cursor, long compact, long revision, PinnedView pin, Action? rest)
     {
         // In the compacted range, the records that are still live at the revision are hashed. If there is none, etcd hashes all records left there,
         // which are those that the finished compaction keeps: a running compaction must not affect the hash.
@@ -69,7 +89,7 @@ public sealed partial class MvccStore
         long keptAt = keepsAny ? revision : compact;
         HistoryHash hash = HistoryHash.Empty;
         HistoryHash? ofCompaction = compact > 0 && !keepsAny ? HistoryHash.Empty : null;
-        while (cursor.MoveNext())
+        while (!pin.IsRevoked && cursor.MoveNext())
         {
             (Revision at, bool tombstone) = ReadStoredRevision(cursor.Key);
             if (at.Main > revision)

@@ -46,7 +46,7 @@ public sealed partial class MvccStore
         _repeatedDeletions = restore.RepeatedDeletions;
         Volatile.Write(ref _currentRevision, restore.CurrentRevision);
         Volatile.Write(ref _compactRevision, Math.Max(restore.FinishedCompaction, restore.ScheduledCompaction));
-        foreach (PinnedView view in _pins.ViewsBefore(_compactRevision))
+        foreach (PinnedView view in _pins.ViewsBefore(_compactRevision).Where(static view => !view.IsOfHash))
             view.Dispose();
         _hashes.Clear();
         lock (_compactionGate)

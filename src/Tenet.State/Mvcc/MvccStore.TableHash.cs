@@ -16,6 +16,7 @@ public sealed partial class MvccStore
     internal Outcome<HashKvResult> HashFromMemory(long revision)
     {
         ReadView view;
+        PinnedView pin;
         IEnumerable<StoredRevision> unindexed;
         lock (_compactionRun)
         {
@@ -23,19 +24,19 @@ public sealed partial class MvccStore
                 return cached;
             MarkedBlock[] undeleted = NextCompaction()?.Undeleted() ?? [];
             unindexed = _repeatedDeletions.Concat(undeleted.SelectMany(static marked => marked.Records()));
-            view = OpenView();
-            _pins.Add(BeforeAll);
+            view = OpenView(holdsCompactions: false);
+            pin = PinForHash(BeforeAll);
         }
 
         try
         {
             if (RefusalOfHash(revision, view.CompactRevision, view.CurrentRevision) is { } refusal)
                 return refusal;
-            return HashTable(view, unindexed, revision == 0 ? view.CurrentRevision : revision);
+            return UnlessRevoked(pin, HashTable(view, unindexed, revision == 0 ? view.CurrentRevision : revision));
         }
         finally
         {
-            _pins.Remove(BeforeAll);
+            Unpin(pin);
             view.Dispose();
         }
     }

@@ -147,12 +147,13 @@ public sealed partial class MvccStore : IDisposable
 
     /// <summary>Opens a view for a read of the member itself. It keeps its index and its file, also if a leader's snapshot replaces them.</summary>
     /// <param name="from">The index keeps what it has from this revision on, and at least the current one.</param>
-    internal ReadView OpenView(long from = long.MaxValue)
+    /// <param name="holdsCompactions">False if the caller pins its revision in another way.</param>
+    internal ReadView OpenView(long from = long.MaxValue, bool holdsCompactions = true)
     {
         _indexLock.EnterReadLock();
         try
         {
-            long pinned = Math.Min(from, _currentRevision);
+            long pinned = holdsCompactions ? Math.Min(from, _currentRevision) : long.MaxValue;
             ReadView view = new(_pins, pinned, _backend.OpenRead())
             {
                 Index = _index,

@@ -23,6 +23,11 @@ internal sealed class PinnedView(RevisionPins pins) : IDisposable
     /// <summary>The call that reads the view; null if there is none.</summary>
     public CallAccount? Reader { get; set; }
 
+    /// <summary>True for a hash of the whole history. That takes as long as the database is large, and keeps its index if a snapshot replaces it.</summary>
+    public bool IsOfHash { get; init; }
+
+    public bool IsRevoked => _isRevoked;
+
     public LinkedListNode<PinnedView>? Place { get; set; }
 
     public void Revoke() => _isRevoked = true;

@@ -11,7 +11,7 @@ internal sealed class RevisionPins
     private readonly LinkedList<PinnedView> _views = new();
     private Action? _afterOwnReads;
 
-    /// <summary>Adds a pin that cannot be revoked, for work of the member itself.</summary>
+    /// <summary>Adds a pin that cannot be revoked, for one short step of the member itself. It also keeps the file of a spilled index open.</summary>
     public void Add(long revision)
     {
         lock (_gate)

@@ -21,6 +21,9 @@ internal sealed partial class ApplyLoop
     {
         if (IsCommitUnderWay)
             return false;
+
+        // A defragmentation may hold the file.
+        Announce(ApplyWait.File);
         _environment.Log.Info(
             "applying snapshot",
             new LogField("current-snapshot-index", _retention.SnapshotIndex),

@@ -19,8 +19,8 @@ namespace Tenet.Server.Apply;
 /// <summary>
 /// Applies committed entries in order, answers the callers that wait for them, and decides when the backend commits and when Raft's log may
 /// be shortened. It is the only loop that writes to the state. It never waits for the disk, except that it applies nothing more while a
-/// full batch waits behind one that is still being committed, or while full memory waits for a compaction. In a cluster it has its own thread,
-/// so that long work, such as installing a snapshot, delays no timers.
+/// full batch waits behind one that is still being committed, or while full memory waits for a compaction (<see cref="ApplyWaits"/>).
+/// In a cluster it has its own thread, so that long work, such as installing a snapshot, delays no timers.
 /// </summary>
 internal sealed partial class ApplyLoop : ISharedTurn
 {
@@ -40,6 +40,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly HeldEvents _heldEvents;
     private readonly StateMemory _memory;
     private readonly ApplyInbox _inbox;
+    private readonly ApplyWaits _ownWaits;
     private readonly ConsensusInbox _consensus;
     private readonly Mailbox<CommitJob> _commits;
     private readonly ApplyEvents _events;
@@ -88,6 +89,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _pending = pending;
         _waits = waits;
         _inbox = inboxes.Apply;
+        _ownWaits = inboxes.ApplyWaits;
         _consensus = inboxes.Consensus;
         _commits = inboxes.Commits;
         _events = events;
@@ -134,6 +136,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         TakeSpaceDemands();
         TakeWork();
         worked |= DoWork();
+        Announce(_work.TryPeek(out ApplyWork? next) ? WaitBefore(next) : ApplyWait.None);
         worked |= _heldEvents.SendDue();
         worked |= TakeSnapshotDemands();
         worked |= _store.Prefixes.CountSome();
@@ -159,7 +162,25 @@ internal sealed partial class ApplyLoop : ISharedTurn
     }
 
     /// <summary>A damaged database is not compacted, so nothing may wait for that.</summary>
-    private bool MustWait() => _backend.MustWait || _backend.IsBatchFull || (_memory.OutrunsCompaction() && _health.MayCompact);
+    private bool NeedsCompaction => _memory.OutrunsCompaction() && _health.MayCompact;
+
+    private bool NeedsCommit => _backend.MustWait || _backend.IsBatchFull;
+
+    /// <summary>Without a commit under way, a full batch is sealed in this turn.</summary>
+    private ApplyWait WaitBefore(ApplyWork next)
+    {
+        bool installs = next is ApplyWork.Install;
+        if (!installs && NeedsCompaction)
+            return ApplyWait.Compaction;
+        return IsCommitUnderWay && (installs || NeedsCommit) ? ApplyWait.File : ApplyWait.None;
+    }
+
+    private void Announce(ApplyWait wait)
+    {
+        _ownWaits.Publish(wait);
+        if (wait != ApplyWait.None)
+            _backend.HurryCommit();
+    }
 
     private bool TakeCommits()
     {
@@ -217,7 +238,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         IReadOnlyList<Entry> entries = apply.Entries;
         try
         {
-            while (left > 0 && _position < entries.Count && !MustWait())
+            while (left > 0 && _position < entries.Count && !NeedsCommit && !NeedsCompaction)
             {
                 Apply(entries[_position++]);
                 left--;

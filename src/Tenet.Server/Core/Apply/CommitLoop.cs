@@ -80,7 +80,7 @@ internal sealed class CommitLoop(
             new LogField("local-member-snapshot-count", member.Options.SnapshotCount),
             new LogField("snapshot-forced", snapshot.Index - _lastSnapshot < member.Options.SnapshotCount));
         _lastSnapshot = snapshot.Index;
-        hooks.Entries?.BeforeSnapshot();
+        hooks.Entries?.BeforeSnapshot(inboxes.ApplyWaits.Begun);
         long startedAt = member.Clock.GetTimestamp();
         SnapshotSaveTimes times = snapshotFiles.Save(snapshot);
         member.Metrics.SnapSave.Observe(member.Clock.GetElapsedTime(startedAt).TotalSeconds);

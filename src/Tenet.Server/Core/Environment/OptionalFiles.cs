@@ -25,12 +25,13 @@ internal sealed class OptionalFiles(bool hasThread)
 
     /// <summary>Makes a write that should come before what the caller does next. It waits two seconds at most, and leaves it out if an earlier one hangs.</summary>
     /// <param name="write">It handles its own failures.</param>
-    public void WriteFirst(Action write)
+    /// <param name="cancellation">Ends the wait. The write is still made.</param>
+    public void WriteFirst(Action write, CancellationToken cancellation)
     {
         if (Health.Hangs)
             return;
         Post(write);
-        HostCalls.Flush(_writes);
+        _writes.Flush(cancellation);
     }
 
     /// <summary>Gives the waiting writes their time. No later one begins, because the directory may be another member's by then.</summary>

@@ -63,7 +63,8 @@ internal interface IEntryRecorder
     void Reached(long revision, ulong term);
 
     /// <summary>Before a Raft snapshot is written, after which the log may lose the earlier entries. The commit loop calls it.</summary>
-    void BeforeSnapshot();
+    /// <param name="awaited">Ends any wait in here.</param>
+    void BeforeSnapshot(CancellationToken awaited);
 
     /// <summary>The Unix second in which a revision was written; 0 if unknown. Any thread.</summary>
     long SecondOf(long revision);

@@ -13,6 +13,7 @@ internal sealed class Inboxes
         Log = new LogInbox(LogSignal);
         Apply = new ApplyInbox(ApplySignal);
         Commits = new Mailbox<CommitJob>(CommitSignal);
+        ApplyWaits = new ApplyWaits(TimersSignal);
     }
 
     public WakeSignal ConsensusSignal { get; } = new();
@@ -22,6 +23,9 @@ internal sealed class Inboxes
     public WakeSignal ApplySignal { get; } = new();
 
     public WakeSignal CommitSignal { get; } = new();
+
+    /// <summary>Wakes the thread of the timers, which also runs compactions.</summary>
+    public WakeSignal TimersSignal { get; } = new();
 
     /// <summary>Wakes the loop that serves watchers.</summary>
     public WakeSignal WatchSignal { get; } = new();
@@ -34,6 +38,8 @@ internal sealed class Inboxes
     public LogInbox Log { get; }
 
     public ApplyInbox Apply { get; }
+
+    public ApplyWaits ApplyWaits { get; }
 
     /// <summary>Batches of the backend to be made durable.</summary>
     public Mailbox<CommitJob> Commits { get; }

@@ -14,10 +14,10 @@ namespace Tenet.Server.Tasks;
 /// <summary>
 /// Runs compactions in small steps with a rest after each, so that clients notice little, however much there is to remove. The revisions
 /// cannot be read any more once the compaction was applied; this only frees their space. So it can stand still while the database is
-/// damaged: a commit that meets a damaged page stops the member.
+/// damaged: a commit that meets a damaged page stops the member. While the apply loop waits for it, it neither rests nor lets anything else go first.
 /// </summary>
 internal sealed class CompactionLoop(
-    LocalMember member, IHealing healing, Completions completions, MvccStore store, Backend backend, CompactionPace pace, WakeSignal signal, Action backendWritten) : ITurn
+    LocalMember member, IHealing healing, Completions completions, MvccStore store, Backend backend, CompactionPace pace, Inboxes inboxes) : ITurn
 {
     /// <summary>Time between two checks whether the file is still being defragmented.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
@@ -27,22 +27,31 @@ internal sealed class CompactionLoop(
 
     private static readonly TimeSpan ViewTime = TimeSpan.FromMinutes(1);
 
+    /// <summary>The longest pause while the apply loop waits. A step may have to wait for a commit, or for one page of a read.</summary>
+    private static readonly TimeSpan AwaitedPause = TimeSpan.FromMilliseconds(1);
+
     private readonly Lock _lock = new();
     private readonly List<(long Revision, TaskCompletionSource Waiter)> _waiters = [];
     private readonly long _commitPause = member.Clock.TimestampsOf(TimeSpan.FromMilliseconds(2));
     private readonly long _retryInterval = member.Clock.TimestampsOf(RetryInterval);
-    private long _nextAt = long.MinValue;
+    private readonly long _awaitedPause = member.Clock.TimestampsOf(AwaitedPause);
+    private long _pausedAt = long.MinValue;
+    private long _pause;
     private long _startedAt = long.MinValue;
-    private long _blockedAt = long.MinValue;
+    private long? _blockedAt;
     private TimeSpan _pruning;
     private long _recordsBefore;
 
     public string Name => "compaction";
 
-    public long WakeAt => store.HasCompactionWork ? _nextAt : long.MaxValue;
+    public long WakeAt => store.HasCompactionWork ? NextAt : long.MaxValue;
+
+    private bool HoldsUpEntries => inboxes.ApplyWaits.IsForCompaction;
+
+    private long NextAt => _pausedAt + (HoldsUpEntries ? Math.Min(_pause, _awaitedPause) : _pause);
 
     /// <summary>A compaction has been applied.</summary>
-    public void Wake() => signal.Set();
+    public void Wake() => inboxes.TimersSignal.Set();
 
     /// <summary>Completes when the compaction at a revision has removed its records.</summary>
     public Task WhenFinished(long revision)
@@ -50,7 +59,7 @@ internal sealed class CompactionLoop(
         TaskCompletionSource waiter = completions.New();
         lock (_lock)
             _waiters.Add((revision, waiter));
-        signal.Set();
+        Wake();
         return waiter.Task;
     }
 
@@ -59,14 +68,20 @@ internal sealed class CompactionLoop(
         if (!store.HasCompactionWork)
             return ReleaseWaiters();
         long now = member.Clock.GetTimestamp();
-        if (now < _nextAt)
+        if (now < NextAt)
             return false;
         bool isDamaged = !healing.Database.MayCompact;
+        bool goesFirst = HoldsUpEntries;
         if (isDamaged)
             RefuseWaiters();
-        if (isDamaged || backend.IsDefragmenting || store.IsIndexSpilled || pace.AwaitsCommit)
+        else if (goesFirst)
+            backend.AbandonDefragmentation();
+        if (isDamaged || backend.HoldsCompactions || (store.IsIndexSpilled && !goesFirst) || pace.AwaitsCommit)
         {
-            _nextAt = now + (pace.AwaitsCommit ? _commitPause : _retryInterval);
+            // The apply loop must learn that it waits in vain.
+            if (isDamaged && goesFirst)
+                inboxes.ApplySignal.Set();
+            (_pausedAt, _pause) = (now, pace.AwaitsCommit ? _commitPause : _retryInterval);
             return false;
         }
 
@@ -77,16 +92,16 @@ internal sealed class CompactionLoop(
             member.Log.Info("compact tree index", new LogField("revision", store.CompactRevision));
         }
 
-        RevokeViews(now);
+        RevokeViews(now, goesFirst);
         bool prunes = store.IsPruningIndex;
         bool more = Step(prunes ? pace.BatchLimit : pace.Records(IsAwaited()));
         if (prunes)
             MeasurePruning(member.Clock.GetElapsedTime(now));
         else
-            backendWritten();
+            inboxes.ApplySignal.Set();
         long ended = member.Clock.GetTimestamp();
         member.Metrics.CompactionPause.Observe(member.Clock.GetElapsedTime(now, ended).TotalMilliseconds);
-        _nextAt = ended + member.Clock.TimestampsOf(pace.Rest);
+        (_pausedAt, _pause) = (ended, member.Clock.TimestampsOf(pace.Rest));
         if (!more)
             Finish(ended);
         return true;
@@ -111,30 +126,31 @@ internal sealed class CompactionLoop(
     }
 
     /// <summary>Cuts off the answers that have kept the compaction waiting for too long. Their history would otherwise fill the file.</summary>
-    private void RevokeViews(long now)
+    /// <param name="now">The time.</param>
+    /// <param name="revokesAll">True if no answer and no hash gets any time.</param>
+    private void RevokeViews(long now, bool revokesAll)
     {
         List<PinnedView> views = store.ViewsInTheWay();
-        if (views.Count == 0 || _blockedAt == long.MinValue)
-        {
-            _blockedAt = views.Count == 0 ? long.MinValue : now;
-            return;
-        }
-
-        TimeSpan waited = member.Clock.GetElapsedTime(_blockedAt, now);
-        views.RemoveAll(view => waited < ViewTime && !(waited >= StalledViewTime && view.Reader?.IsStalledFor(StalledViewTime) == true));
+        _blockedAt = views.Count == 0 ? null : _blockedAt ?? now;
+        TimeSpan waited = member.Clock.GetElapsedTime(_blockedAt ?? now, now);
+        views.RemoveAll(view => !revokesAll && !IsOverdue(view, waited));
         if (views.Count == 0)
             return;
         member.Log.Warn(
             "cut off answers that were read too slowly, because a compaction waits for them",
             new LogField("answers", views.Count),
             new LogField("first-caller", views[0].Reader?.Caller.Name ?? ""),
-            new LogField("waited", waited));
+            new LogField("waited", waited),
+            new LogField("entries-wait", revokesAll));
         foreach (PinnedView view in views)
         {
             view.Dispose();
             view.Reader?.Shed(LimitErrors.RevisionLost);
         }
     }
+
+    private static bool IsOverdue(PinnedView view, TimeSpan waited) =>
+        !view.IsOfHash && (waited >= ViewTime || (waited >= StalledViewTime && view.Reader?.IsStalledFor(StalledViewTime) == true));
 
     /// <summary>Records one observation for each compaction: the total time of its index steps, without the pauses between them.</summary>
     private void MeasurePruning(TimeSpan step)

@@ -1,16 +1,18 @@
 using Tenet.Server.Apply;
+using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server.Tasks;
 
 /// <summary>Sizes the steps of a compaction and the rests between them, by the space that is left and by the load. Belongs to the <see cref="CompactionLoop"/>.</summary>
-internal sealed class CompactionPace(MemberOptions options, MemberData data, SpaceMeter meter, BackendCommits commits, ClientActivity clients)
+internal sealed class CompactionPace(MemberOptions options, MemberData data, SpaceMeter meter, BackendCommits commits, ClientActivity clients, ApplyWaits applyWaits)
 {
     /// <summary>A compaction that has time deletes this many times fewer records in a step, so that its commits stay small beside the fsyncs of the log.</summary>
     private const int GentleFactor = 16;
 
     private const int HurryFactor = 8;
     private const int HurriedBatchMin = 100;
+    private const int AwaitedBatchMin = 1_000;
 
     /// <summary>The pages that one commit copies may take one part in so many of the space that is left on the disk.</summary>
     private const int DiskParts = 8;
@@ -32,7 +34,7 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     public TimeSpan Rest => meter.IsShort || IsAlone ? options.CompactionSleepInterval / HurryFactor : options.CompactionSleepInterval;
 
     /// <summary>The most keys or records of a step. A tiny batch must not keep writes out for minutes.</summary>
-    public int BatchLimit => Math.Max(meter.IsShort ? HurriedBatchMin : 1, options.CompactionBatchLimit);
+    public int BatchLimit => Math.Max(applyWaits.IsForCompaction ? AwaitedBatchMin : meter.IsShort ? HurriedBatchMin : 1, options.CompactionBatchLimit);
 
     /// <summary>A user who has asked for longer rests gets them, with or without clients.</summary>
     private bool IsAlone => options.CompactionSleepInterval <= MemberOptions.DefaultCompactionSleepInterval && clients.IsIdle();

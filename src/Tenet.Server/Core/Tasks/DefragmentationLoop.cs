@@ -16,8 +16,8 @@ namespace Tenet.Server.Tasks;
 /// </summary>
 /// <remarks>
 /// It starts when no compaction has work to do, and compactions wait for its end. It pauses while a database is sent to a follower, which is
-/// more urgent. If a leader's snapshot replaces the file, it starts again with the new one. Callers that ask before it starts share it. It
-/// continues to its end even if they stop waiting, as in etcd: tools give up after seconds, and the work would be lost.
+/// more urgent. It starts again if a leader's snapshot replaces the file, or if the apply loop waits for a compaction. Callers that ask before it
+/// starts share it. It continues to its end even if they stop waiting, as in etcd: tools give up after seconds, and the work would be lost.
 /// </remarks>
 internal sealed class DefragmentationLoop(
     LocalMember member, Action<string> reportDamage, Completions completions, int stepRecords, MvccStore store, Backend backend, WakeSignal signal) : ITurn
@@ -57,6 +57,8 @@ internal sealed class DefragmentationLoop(
     public required Action Switched { get; init; }
 
     public required ClientActivity Clients { get; init; }
+
+    public required ApplyWaits ApplyWaits { get; init; }
 
     /// <summary>Asks for a defragmentation that begins after this call.</summary>
     public DefragmentationDemand Demand(bool isOptional = false)
@@ -157,17 +159,20 @@ internal sealed class DefragmentationLoop(
 
     private bool TryContinue(BackendDefragmentation current)
     {
-        if (backend.SendsUnderWay > 0)
-            return false;
-        if (!current.IsObsolete && Step(current))
-            return true;
-        long pausedAt = member.Clock.GetTimestamp();
-        if (!current.Switch())
+        if (current.IsObsolete)
         {
+            member.Log.Info("the defragmentation has given way to a compaction or a leader's snapshot; it starts again if a caller still waits");
             Drop();
             return true;
         }
 
+        if (backend.SendsUnderWay > 0)
+            return false;
+        if (Step(current))
+            return true;
+        long pausedAt = member.Clock.GetTimestamp();
+        if (!current.Switch(ApplyWaits.Begun))
+            return true;
         TimeSpan pause = member.Clock.GetElapsedTime(pausedAt);
         Switched();
         LogEnd(pause);

@@ -31,7 +31,7 @@ internal sealed class MemberTasks
         Failures = new TaskFailures(member.Log, member.Clock);
         TaskThread defragmenting = NewThread("tenet defragment", new WakeSignal());
         NewThread("tenet watch", inboxes.WatchSignal).Add(new WatchLoop(member.Clock, data.Watches));
-        Timers = NewThread("tenet upkeep", new WakeSignal());
+        Timers = NewThread("tenet upkeep", inboxes.TimersSignal);
         Disk = NewThread("tenet purge", new WakeSignal());
         Checks = NewThread("tenet healing", inboxes.HealingSignal);
 
@@ -40,13 +40,14 @@ internal sealed class MemberTasks
         {
             Switched = space.OnDefragmented,
             Clients = new ClientActivity(member, state),
+            ApplyWaits = inboxes.ApplyWaits,
         };
         defragmenting.Add(Defragmentation);
 
         Leases = new LeaseClock(member, state, data.Lessor, requests.Proposals);
         state.LeaseExpiry.IsOverdue = Leases.IsOverdue;
-        CompactionPace pace = new(member.Options, data, space, requests.Commits, new ClientActivity(member, state));
-        Compaction = new CompactionLoop(member, healing, environment.Completions, data.Store, data.Backend, pace, Timers.Signal, inboxes.ApplySignal.Set);
+        CompactionPace pace = new(member.Options, data, space, requests.Commits, new ClientActivity(member, state), inboxes.ApplyWaits);
+        Compaction = new CompactionLoop(member, healing, environment.Completions, data.Store, data.Backend, pace, inboxes);
         Versions = new VersionLoop(
             member, state, healing, environment.Files, environment.Peers, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, Timers.Signal);
         LeaderWatch = new LeaderWatch(member, state, new PeersAhead(member, state, environment.Questions, data.Members), environment.Completions);

@@ -50,14 +50,16 @@ internal static class JournalFeature
         public void Replaced(Snapshot snapshot, long revision)
         {
             times.Entries.Installed(snapshot, revision);
-            saver.SaveForSnapshot();
+
+            // The apply loop waits for no optional file.
+            saver.SaveForSnapshot(new CancellationToken(canceled: true));
         }
 
         public void Installed(long revision) => times.Installed(revision);
 
         public void Reached(long revision, ulong term) => times.Applied(revision, term);
 
-        public void BeforeSnapshot() => saver.SaveForSnapshot();
+        public void BeforeSnapshot(CancellationToken awaited) => saver.SaveForSnapshot(awaited);
 
         public long SecondOf(long revision) => times.SecondsOf([revision])[0];
     }

@@ -24,14 +24,15 @@ internal sealed class TimesSaver(ILog log, RevisionTimes times, OptionalFiles fi
     };
 
     /// <summary>Makes the journal durable, if the disk allows it in time. A start trusts it only if it reaches the Raft snapshot.</summary>
-    public void SaveForSnapshot() => files.WriteFirst(() => Try(() => times.Entries.Save(syncs: true), "failed to save the journal of entries"));
+    public void SaveForSnapshot(CancellationToken awaited) =>
+        files.WriteFirst(() => Try(() => times.Entries.Save(syncs: true), "failed to save the journal of entries"), awaited);
 
     /// <summary>Called after the member's last turn.</summary>
     public void Stop()
     {
         times.Check();
         times.Entries.Stop();
-        files.WriteFirst(() => Try(() => Save(isLast: true), Failed));
+        files.WriteFirst(() => Try(() => Save(isLast: true), Failed), CancellationToken.None);
     }
 
     private void Try(Action save, string failureLine)
