@@ -20,6 +20,9 @@ internal sealed class DeletionInParts(Session session, BulkCalls calls, KeySpan 
     /// <summary>All other writes wait while a part is applied.</summary>
     private const int PartKeysMax = 10_000;
 
+    /// <summary>A full member holds a page of keys, and the records of two parts until their commits. No part is larger than its page.</summary>
+    private const int PageBytes = 1 << 20;
+
     private readonly DeleteRangeResponse _total = new();
     private int _partKeys = PartKeysMax;
     private bool _hasCompacted;
@@ -47,7 +50,7 @@ internal sealed class DeletionInParts(Session session, BulkCalls calls, KeySpan 
 
     private async Task DeleteAllAsync(long startRevision)
     {
-        KeyPages pages = new(new(session.Calls, calls.Options, session.Cancellation), range);
+        KeyPages pages = new(new(session.Calls, calls.Options, session.Cancellation), range) { PageBytes = PageBytes };
         RangeRequest request = new() { KeysOnly = true };
         await foreach (RangeResponse page in pages.ReadPagesAsync(request))
         {

@@ -13,7 +13,8 @@ internal sealed class KeyPages(ClusterLink link, KeySpan range)
     // etcd counts the rest of the range for each page, so small pages are slow.
     private const long PageKeysMax = 20_000;
 
-    private long PageBytes => link.Allowance is null ? 4 << 20 : 128 << 10;
+    /// <summary>About the size of a page.</summary>
+    public long PageBytes { get; init; } = link.Allowance is null ? 4 << 20 : 128 << 10;
 
     private int PageBytesMax => link.Allowance is null ? 64 << 20 : 1 << 20;
 
