@@ -197,26 +197,25 @@ internal sealed class CompactionLoop(
             return _waiters.Count > 0;
     }
 
-    private void RefuseWaiters()
-    {
-        lock (_lock)
-        {
-            foreach ((_, TaskCompletionSource waiter) in _waiters)
-                waiter.TrySetException(MemberErrors.Damaged.ToException());
-            _waiters.Clear();
-        }
-    }
+    private void RefuseWaiters() => TakeWaiters(evenWithWork: true).ForEach(static waiter => waiter.TrySetException(MemberErrors.Damaged.ToException()));
 
     private bool ReleaseWaiters()
     {
+        List<TaskCompletionSource> waiters = TakeWaiters(evenWithWork: false);
+        waiters.ForEach(static waiter => waiter.TrySetResult());
+        return waiters.Count > 0;
+    }
+
+    /// <summary>They are completed outside the lock, because a caller may continue on this thread and wait again.</summary>
+    private List<TaskCompletionSource> TakeWaiters(bool evenWithWork)
+    {
         lock (_lock)
         {
-            if (_waiters.Count == 0 || store.HasCompactionWork)
-                return false;
-            foreach ((_, TaskCompletionSource waiter) in _waiters)
-                waiter.TrySetResult();
+            if (_waiters.Count == 0 || (!evenWithWork && store.HasCompactionWork))
+                return [];
+            List<TaskCompletionSource> taken = [.. _waiters.Select(static each => each.Waiter)];
             _waiters.Clear();
-            return true;
+            return taken;
         }
     }
 }
