@@ -40,8 +40,11 @@ internal sealed class BulkCalls(Session session, GlobalFlags flags)
     /// <exception cref="CallException">The work has failed, or no member has answered within the usual timeout.</exception>
     public async Task WhileReachableAsync(Task work)
     {
-        while (await Task.WhenAny(work, Task.Delay(ProbeInterval)) != work)
+        while (true)
         {
+            await work.WaitAsync(ProbeInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (work.IsCompleted)
+                break;
             try
             {
                 await await Task.WhenAny(work, session.Calls.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation));
