@@ -11,7 +11,16 @@ internal sealed partial class Http2Stream
     private MessageBoundary _sent;
 
     /// <summary>The number of bytes that the caller still accepts on this stream.</summary>
-    public long SendWindow { get; set; }
+    public long SendWindow => connection.Responses.InitialWindow + WindowOffset;
+
+    /// <summary>What the caller has added to the window, minus what was sent.</summary>
+    public long WindowOffset { get; set; }
+
+    /// <summary>True if it has something to send, and its window is closed.</summary>
+    public bool WaitsForWindow => SendWindow <= 0 && (Waiting is not null || Producer is not null);
+
+    /// <summary>The offset by which <see cref="ClosedStreams"/> has sorted it; null if it is not there.</summary>
+    public long? ClosedAt { get; set; }
 
     public bool HasHeaders { get; set; }
 
@@ -77,7 +86,7 @@ internal sealed partial class Http2Stream
     /// <summary>Charges the waiting data, notes a stall, and wakes a writer that may go on. Holds the lock.</summary>
     public void SettleWaiting()
     {
-        if (SendWindow <= 0 && (Waiting is not null || Producer is not null))
+        if (WaitsForWindow)
         {
             // The rest of a piece may wait for a long time, in a buffer that is nearly empty.
             Waiting?.Trim();
@@ -96,7 +105,7 @@ internal sealed partial class Http2Stream
     private void DropAnswer()
     {
         Last = null;
-        if (Waiting is null && Producer is null && !HasTurn && TurnPlace?.List is null)
+        if (Waiting is null && Producer is null && !HasTurn && TurnPlace?.List is null && ClosedAt is null)
             return;
         Waiting?.Clear();
         Producer?.TrySetResult(0);

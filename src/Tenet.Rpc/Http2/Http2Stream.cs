@@ -62,12 +62,12 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
     }
 
     /// <summary>A request begins. Holds the lock.</summary>
-    public void Open(int id, RequestHead head, int sendWindow, bool hasAllData, long? bodyBytes, long now)
+    public void Open(int id, RequestHead head, bool hasAllData, long? bodyBytes, long now)
     {
         Id = id;
         Head = head;
         Account = connection.Account.Open(this, head.Token, now);
-        SendWindow = sendWindow;
+        WindowOffset = 0;
         HasAllData = hasAllData;
         _bodyBytesLeft = bodyBytes;
         _window = WindowBytes;

@@ -44,7 +44,7 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
             if (refusal == Http2Error.None)
             {
                 stream = connection.Streams.Add(frame.Stream);
-                stream.Open(frame.Stream, head, connection.Responses.InitialWindow, frame.Has(Frame.EndStream), bodyBytes, _readAt);
+                stream.Open(frame.Stream, head, frame.Has(Frame.EndStream), bodyBytes, _readAt);
             }
         }
 

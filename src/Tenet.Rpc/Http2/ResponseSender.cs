@@ -6,6 +6,10 @@ namespace Tenet.Rpc.Http2;
 /// Turns responses into frames within the caller's windows (RFC 9113, 5.2). A short response goes into the output at once. Longer data waits at its
 /// stream, and the streams take turns, one frame each. So a stream whose window is closed holds up only itself.
 /// </summary>
+/// <remarks>
+/// No frame of the caller makes this walk over the streams. A new initial window is one assignment, and <see cref="FillOutput"/> finds the streams that
+/// it has opened or closed one by one, as it sends.
+/// </remarks>
 internal sealed class ResponseSender(Http2Connection connection)
 {
     /// <summary>The number of bytes of long responses that are sent in one write. With trailers and TLS, they fit into a buffer of 64 KiB.</summary>
@@ -13,18 +17,22 @@ internal sealed class ResponseSender(Http2Connection connection)
 
     private readonly FrameOutput _output = connection.Output;
 
-    /// <summary>Streams with waiting data and an open window.</summary>
+    /// <summary>Streams with waiting data, whose window was open at the last look.</summary>
     private readonly LinkedList<Http2Stream> _ready = new();
 
+    private readonly ClosedStreams _closed = new();
     private long _window = ushort.MaxValue;
+
+    /// <summary>The only stream whose window a new initial window is checked against. Any other is checked at its next WINDOW_UPDATE.</summary>
+    private Http2Stream? _widest;
 
     public ProducerTurns Producers { get; } = new();
 
     /// <summary>The window of a new stream: the caller's SETTINGS_INITIAL_WINDOW_SIZE.</summary>
     public int InitialWindow { get; private set; } = ushort.MaxValue;
 
-    /// <summary>True if waiting data can be sent.</summary>
-    public bool HasReady => _ready.Count > 0 && _window > 0;
+    /// <summary>True if <see cref="FillOutput"/> has work.</summary>
+    public bool HasReady => _window > 0 && (_ready.Count > 0 || _closed.Opened is not null);
 
     /// <summary>Sends the headers, data and trailers of a response; each is optional. Data that does not fit into the windows is queued.</summary>
     /// <param name="stream">The stream.</param>
@@ -117,13 +125,9 @@ internal sealed class ResponseSender(Http2Connection connection)
     /// <summary>Applies a new initial window to all streams, whose windows may become negative (RFC 9113, 6.9.2). Holds the lock.</summary>
     public void SetInitialWindow(int bytes)
     {
-        foreach (Http2Stream stream in connection.Streams.Open)
-        {
-            if (!Widen(stream, bytes - InitialWindow))
-                throw new Http2Exception(Http2Error.FlowControl, "a window becomes too large");
-        }
-
         InitialWindow = bytes;
+        if (_widest is { IsGone: false, SendWindow: > int.MaxValue })
+            throw new Http2Exception(Http2Error.FlowControl, "a window becomes too large");
     }
 
     /// <summary>Widens the connection's window, which must stay below 2³¹ (RFC 9113, 6.9.1). Holds the lock.</summary>
@@ -139,12 +143,11 @@ internal sealed class ResponseSender(Http2Connection connection)
     /// <summary>Widens a stream's window; false if it becomes too large. Holds the lock.</summary>
     public bool Widen(Http2Stream stream, int more)
     {
-        bool wasClosed = stream.SendWindow <= 0;
-        stream.SendWindow += more;
+        stream.WindowOffset += more;
         if (stream.SendWindow > int.MaxValue)
             return false;
-        if (wasClosed && stream.SendWindow > 0)
-            stream.Account.Resume();
+        if (_widest is not { IsGone: false } || _widest.WindowOffset < stream.WindowOffset)
+            _widest = stream;
         Settle(stream);
         return true;
     }
@@ -152,7 +155,7 @@ internal sealed class ResponseSender(Http2Connection connection)
     /// <summary>Adds frames of waiting data to the output, one of each stream in turn. Holds the lock.</summary>
     public void FillOutput()
     {
-        while (_output.Length < WriteBytes && _window > 0 && _ready.First?.Value is { } stream)
+        while (_output.Length < WriteBytes && _window > 0 && NextReady() is { } stream)
         {
             _ready.RemoveFirst();
             PooledPieces waiting = stream.Waiting!;
@@ -181,8 +184,24 @@ internal sealed class ResponseSender(Http2Connection connection)
             _ready.AddLast(stream.ReadyPlace);
         else if (!isReady && stream.ReadyPlace.List is not null)
             _ready.Remove(stream.ReadyPlace);
+        _closed.Settle(stream);
         stream.SettleWaiting();
         Producers.Settle(stream);
+    }
+
+    /// <summary>Gets the first ready stream. Of those that the initial window has opened, one joins the queue for each frame that is sent.</summary>
+    private Http2Stream? NextReady()
+    {
+        while (_ready.First?.Value is { SendWindow: <= 0 } closed)
+            Settle(closed);
+        while (_closed.Opened is { } opened)
+        {
+            Settle(opened);
+            if (opened.ReadyPlace.List is not null)
+                break;
+        }
+
+        return _ready.First?.Value;
     }
 
     /// <returns>False if nothing may be sent on the stream.</returns>
@@ -216,7 +235,7 @@ internal sealed class ResponseSender(Http2Connection connection)
         connection.IdleFrames.Reset();
         connection.Bandwidth.Sending(bytes);
         _window -= bytes;
-        stream.SendWindow -= bytes;
+        stream.WindowOffset -= bytes;
         return _output.Put(new Frame(bytes, FrameType.Data, 0, stream.Id));
     }
 

@@ -9,13 +9,14 @@ internal sealed class StreamTable(Http2Connection connection)
     /// <summary>The maximum number of stream objects that are kept for reuse.</summary>
     private const int UnusedMax = 64;
 
-    private readonly Dictionary<int, Http2Stream> _open = [];
+    /// <summary>The caller chooses the IDs. With the ID as its own hash, it could put all streams into one bucket.</summary>
+    private static readonly EqualityComparer<int> s_ids = EqualityComparer<int>.Create(static (one, other) => one == other, static id => HashCode.Combine(id));
+
+    private readonly Dictionary<int, Http2Stream> _open = new(s_ids);
     private readonly Stack<Http2Stream> _unused = new();
     private int _running;
 
     public int Count => _open.Count;
-
-    public Dictionary<int, Http2Stream>.ValueCollection Open => _open.Values;
 
     /// <summary>The highest ID that the caller has used. Streams above it are idle (RFC 9113, 5.1.1). Only the reading thread changes it.</summary>
     public int LastId { get; set; }
