@@ -65,11 +65,7 @@ public sealed class PeerServer : IAsyncDisposable
             {
                 Port port = await Port.BindAsync(ListenAddress.ParseAmong(url, urls), tls, plainToo: false, sockets, log);
                 ports.Add(port);
-                options.Listen(Accepted(port, takeHttp2, transport.Options.ReadTimeout), static listen =>
-                {
-                    listen.Protocols = HttpProtocols.Http1;
-                    listen.EndTls();
-                });
+                options.ListenForHttp1(Accepted(port, takeHttp2, transport.Options.ReadTimeout));
             }
 
             KestrelServer kestrel = new(Options.Create(options), new PortTransport(), kestrelLog);

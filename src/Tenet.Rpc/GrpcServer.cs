@@ -11,7 +11,6 @@ using Tenet.Rpc.Http;
 using Tenet.Rpc.Listening;
 using Tenet.Transport;
 using Tenet.Transport.Listening;
-using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc;
 
@@ -172,12 +171,7 @@ public sealed class GrpcServer : IAsyncDisposable
 
     private static KestrelServerOptions KestrelOptions(GrpcServerOptions options, IReadOnlyList<SharedPort> ports)
     {
-        KestrelServerOptions kestrel = new()
-        {
-            AddServerHeader = false,
-            // Proxies that end TLS pass on the scheme that their caller used.
-            AllowAlternateSchemes = true,
-        };
+        KestrelServerOptions kestrel = new() { AddServerHeader = false };
         KestrelServerLimits limits = kestrel.Limits;
         limits.MaxRequestBodySize = null;
         // A silent or slow stream is normal here: flow control holds it, and pings notice a dead peer.
@@ -188,14 +182,7 @@ public sealed class GrpcServer : IAsyncDisposable
         limits.MaxRequestHeadersTotalSize = HeadReader.BytesMax;
         limits.MaxRequestHeaderCount = HeadReader.LinesMax;
         foreach (SharedPort port in ports)
-        {
-            kestrel.Listen(port.Http1, listen =>
-            {
-                listen.Protocols = HttpProtocols.Http1;
-                listen.EndTls();
-            });
-        }
-
+            kestrel.ListenForHttp1(port.Http1);
         return kestrel;
     }
 }

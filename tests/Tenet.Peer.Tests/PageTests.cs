@@ -40,6 +40,18 @@ public sealed class PageTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("GET /members HTTP/1.1\r\nHost: fd00::1:2380\r\nUser-Agent: \u00ff\r\n", "200")]
+    [InlineData("POST /members HTTP/1.0\r\n", "405")]
+    public async Task A_head_that_Go_takes_is_taken(string head, string status)
+    {
+        using TcpClient client = new();
+        await client.ConnectAsync(IPEndPoint.Parse(new Uri(_node.Url).Authority));
+        await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(head + "\r\n"));
+        using StreamReader answer = new(client.GetStream());
+        Assert.StartsWith($"HTTP/1.1 {status} ", await answer.ReadLineAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("GET", "/", 404, "404 page not found\n", false)]
     [InlineData("GET", "/members/", 404, "404 page not found\n", false)]
     [InlineData("GET", "/raft/else", 404, "404 page not found\n", false)]

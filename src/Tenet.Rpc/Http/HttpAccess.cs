@@ -129,7 +129,7 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
 
     private bool HostIsAllowed(string header, out string host)
     {
-        host = HostString.FromUriComponent(header).Host.Trim('[', ']');
+        host = Origins.NameOf(header);
         return AllowedHosts.Count == 0 || AllowedHosts.Contains("*") || AllowedHosts.Contains(host);
     }
 

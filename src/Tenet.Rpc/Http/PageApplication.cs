@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
 using Tenet.Rpc.Listening;
+using Tenet.Transport.Listening;
 
 namespace Tenet.Rpc.Http;
 
@@ -14,6 +16,8 @@ internal sealed class PageApplication(ILog log) : IHttpApplication<IFeatureColle
     {
         HeadReader heads = context.GetRequiredFeature<HeadReader>();
         heads.BeginRequest(context);
+        IHeaderDictionary headers = context.GetRequiredFeature<IHttpRequestFeature>().Headers;
+        HostEncoding.Restore(headers);
         try
         {
             await AnswerAsync(context, context.GetRequiredFeature<PageTable>(), log);
@@ -21,6 +25,7 @@ internal sealed class PageApplication(ILog log) : IHttpApplication<IFeatureColle
         }
         finally
         {
+            HostEncoding.Forget(headers);
             heads.EndRequest();
         }
     }
