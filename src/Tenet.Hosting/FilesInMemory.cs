@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Server;
 
 namespace Tenet.Hosting;
@@ -14,8 +15,8 @@ internal static class FilesInMemory
     private const long LogBytes = 4 << 20;
 
     /// <summary>The size of a log segment. An archive reads the log, and may fall behind by a number of segments.</summary>
-    public static long SegmentBytesOf(TenetOptions options) =>
-        options is { Member.HasFilesInMemory: true, Archive: null } ? SegmentBytes : new Wal.WalOptions().SegmentBytes;
+    public static long SegmentBytesOf(TenetOptions options, IFileSystem files) =>
+        options is { Member.HasFilesInMemory: true, Archive: null } ? SegmentBytes : Wal.WalOptions.SegmentBytesAt(files, options.Member.EffectiveWalDirectory);
 
     /// <summary>Shortens the log, and lowers the quota to what fits. A quota that the user has chosen stays.</summary>
     public static MemberOptions Fit(MemberOptions options)

@@ -125,7 +125,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 StartCancellation = cancellation,
                 HealingFor = healingFor,
                 ListensForPeers = options.ListenPeerUrls.Count > 0,
-                WalSegmentBytes = FilesInMemory.SegmentBytesOf(options),
+                WalSegmentBytes = FilesInMemory.SegmentBytesOf(options, files),
                 KeepsTimes = true,
                 Plan = options.Plan,
                 Machine = options.Machine?.Secrets,

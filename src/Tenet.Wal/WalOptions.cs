@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 
 namespace Tenet.Wal;
@@ -23,4 +24,14 @@ public sealed record WalOptions
 
     /// <summary>The clock for durations, and for the name of a log whose creation failed.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>The size of segments for a directory, which need not exist yet. The log needs two, and they get half of a small volume.</summary>
+    internal static long SegmentBytesAt(IFileSystem files, string directory)
+    {
+        const long BytesMin = 8_000_000;
+        const long Step = 1_000_000;
+        while (!files.DirectoryExists(directory) && DurableName.ParentOf(directory) is var parent && parent != directory)
+            directory = parent;
+        return Math.Clamp((files.SpaceOf(directory)?.Size ?? long.MaxValue) / 4 / Step * Step, BytesMin, new WalOptions().SegmentBytes);
+    }
 }

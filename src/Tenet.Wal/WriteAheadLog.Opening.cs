@@ -221,6 +221,9 @@ public sealed partial class WriteAheadLog
         return false;
     }
 
+    private static bool HasSpareSpace(IFileSystem files, string directory, Segment segment) =>
+        (files.FreeBytes(directory) ?? long.MaxValue) >= 3 * Math.Max(segment.Length, new WalOptions().SegmentBytes);
+
     /// <summary>Keeps a copy of the last segment as <c>.broken</c> before the incomplete record at its end is removed.</summary>
     private static void KeepBroken(IFileSystem files, string directory, RecordReader reader, ILog log)
     {
@@ -228,7 +231,7 @@ public sealed partial class WriteAheadLog
         log.Info("repairing", new LogField("path", torn.Path), new LogField("offset", reader.Offset), new LogField("found", reader.TornBecause));
 
         // The copy is only for diagnosis. It must not keep a member from starting, or take what the next segment and the database need.
-        if (files.FreeBytes(directory) < 3 * Math.Max(torn.Length, new WalOptions().SegmentBytes))
+        if (!HasSpareSpace(files, directory, torn))
         {
             log.Warn("keeping no copy of the torn segment, because the disk is nearly full", new LogField("path", torn.Path));
             return;
@@ -246,17 +249,25 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Truncates the last segment after its last valid record and fills it with zeros to its former size, so that no old data follows new
-    /// records. Data that was read may be only in the page cache of the system if the writing process was killed, so everything is synced
-    /// before it is used.
+    /// Continues the last segment after its last valid record. The segment keeps its space, because a full disk would not give it again. Data
+    /// that was read may be only in the page cache of the system if the writing process was killed, so everything is synced before it is used.
     /// </summary>
     private void BeginAppending(long position)
     {
         Segment tail = _segments[^1];
+        TornEnd.Erase(tail.File, position);
         Rewrite(tail.File, position);
-        tail.File.SetLength(position);
-        // The new end is aligned to a frame: an incomplete frame would look torn at the next start.
-        tail.File.Preallocate(tail.Length / RecordEncoder.FrameAlignment * RecordEncoder.FrameAlignment);
+
+        // An incomplete frame at the end would look torn at the next start.
+        long length = tail.Length / RecordEncoder.FrameAlignment * RecordEncoder.FrameAlignment;
+        if (length < tail.Length)
+            tail.File.SetLength(length);
+
+        // A copy of a segment has holes in place of its reserved space. On a tight disk, a segment of a larger size is used up before the next is needed.
+        if (HasSpareSpace(_files, _directory, tail))
+            tail.File.Preallocate(length);
+        else
+            _tailBytes = Math.Max(_tailBytes, length);
         _position = position;
         _zeros = new ZeroFill(tail.File);
         if (position == 0)

@@ -44,6 +44,9 @@ public sealed partial class WriteAheadLog : IDisposable
     private readonly List<Segment> _segments;
     private ZeroFill? _zeros;
     private long _position;
+
+    // The size at which the last segment is finished.
+    private long _tailBytes;
     private bool _hasUnsyncedBytes;
     private HardState _hardState;
     private ulong _lastIndex;
@@ -58,6 +61,7 @@ public sealed partial class WriteAheadLog : IDisposable
         _options = options;
         _metadata = metadata.ToArray();
         _segments = segments;
+        _tailBytes = options.SegmentBytes;
         _encoder = new RecordEncoder(checksum);
         _next = new NextSegment(files, directory, options.SegmentBytes);
         _rate = new AppendRate(options.Time);
@@ -73,7 +77,7 @@ public sealed partial class WriteAheadLog : IDisposable
     internal ulong CommitIndex => _hardState.Commit;
 
     /// <summary>The used share of the present segment. Any thread.</summary>
-    internal double SegmentFill => (double)Volatile.Read(ref _position) / _options.SegmentBytes;
+    internal double SegmentFill => (double)Volatile.Read(ref _position) / Volatile.Read(ref _tailBytes);
 
     private bool WantsZeros => !_options.UnsafeNoFsync && !_rate.IsHigh;
 
@@ -104,7 +108,7 @@ public sealed partial class WriteAheadLog : IDisposable
             _hardState = state;
         }
 
-        if (_position + _encoder.Length >= _options.SegmentBytes)
+        if (_position + _encoder.Length >= _tailBytes)
             Cut();
         else if (mustSync)
             FlushAndSync();
@@ -225,7 +229,7 @@ public sealed partial class WriteAheadLog : IDisposable
         (IFile file, _zeros) = _next.Take();
         Segment segment = new(file, _directory, name);
         _segments.Add(segment);
-        _position = 0;
+        (_position, _tailBytes) = (0, _options.SegmentBytes);
         AppendHeader();
         FlushAndSync();
 

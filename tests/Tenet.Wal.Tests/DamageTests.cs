@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 using Tenet.Foundation;
 using Tenet.Foundation.Binary;
 using Tenet.Foundation.Checksums;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Randomness;
 using Tenet.Raft;
 using static Tenet.Wal.Tests.TestLog;
 
@@ -169,12 +171,60 @@ public class DamageTests
     [Fact]
     public void A_torn_end_is_repaired_on_a_disk_without_space_for_a_copy()
     {
-        byte[] damaged = [.. _intact];
-        damaged.AsSpan((_frames[12].Start / 512 + 1) * 512, 512).Clear();
-        _disk.WriteFile(_path, damaged);
+        Tear();
         _disk.CapacityBytes = _disk.OccupiedBytes;
         using WalReopened opened = new(_disk);
         Assert.True(opened.Found.Repaired);
+    }
+
+    /// <summary>Other files have taken more than was free, so the log would not get back what it gives up.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_log_on_a_full_disk_keeps_its_space_and_goes_on(bool isTorn)
+    {
+        if (isTorn)
+            Tear();
+        long occupied = _disk.OccupiedBytes;
+        _disk.CapacityBytes = 0;
+        using WalReopened opened = new(_disk);
+        Assert.Equal((isTorn, occupied), (opened.Found.Repaired, _disk.OccupiedBytes));
+        opened.Log.Save(null, [TestLog.Entry(opened.Log.LastIndex + 1, term: 2)]);
+    }
+
+    [Fact]
+    public void A_segment_of_a_larger_size_is_used_up_before_a_full_disk_is_asked_for_another()
+    {
+        _disk.CapacityBytes = 0;
+        using WriteAheadLog log = Open(_disk, segmentBytes: 1024).Log;
+        log.Save(null, Entries(8, 9, term: 2));
+    }
+
+    [Fact]
+    public void A_copy_with_holes_gets_its_space_again()
+    {
+        long occupied = _disk.OccupiedBytes;
+        using (IFile file = _disk.Open(_path, FileOpenMode.Existing, FileAccess.ReadWrite))
+        {
+            file.SetLength(End);
+            file.SetLength(_intact.Length);
+        }
+
+        using WalReopened opened = new(_disk);
+        Assert.Equal(occupied, _disk.OccupiedBytes);
+    }
+
+    [Fact]
+    public void A_torn_end_is_gone_from_the_disk_although_the_sync_of_an_earlier_repair_has_failed()
+    {
+        Tear();
+        _disk.CapacityBytes = 0;
+        _disk.Faults = new FailEvery(DiskOperation.SyncData);
+        Assert.Throws<IOException>(() => Open(_disk, segmentBytes: 8192));
+        _disk.Faults = null;
+        using WalReopened opened = new(_disk);
+        int end = Frames(_disk.ReadFile(_path))[^1].End;
+        Assert.False(_disk.Crash(new SeededRandom(1)).ReadFile(_path).AsSpan(end).ContainsAnyExcept((byte)0));
     }
 
     [Fact]
@@ -381,6 +431,14 @@ public class DamageTests
         }
 
         return frames;
+    }
+
+    private void Tear()
+    {
+        byte[] damaged = [.. _intact];
+        damaged.AsSpan((_frames[12].Start / 512 + 1) * 512, 512).Clear();
+        _disk.WriteFile(_path, damaged);
+        _disk.MakeDurable();
     }
 
     private enum Outcome

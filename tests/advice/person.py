@@ -9,7 +9,7 @@ from floods import NAME, PREFIX
 
 # A cleaning, a removal, and a cleaning after it.
 REMEDIES_MAX = 3
-LARGER_LIMIT = re.compile(r"--memory-limit=\d+MiB|--quota-backend-bytes=\d+|enlarge the disk, by about ([\d.]+) GB")
+LARGER_LIMIT = re.compile(r"--memory-limit=\d+MiB|--quota-backend-bytes=\d+|enlarge the disk, by about ([\d.]+) ([MG])B")
 
 
 def command_in(error):
@@ -75,7 +75,7 @@ class Person:
             self.cluster.restart_in_turn(limit[0])
         else:
             for member in self.cluster.members:
-                member.enlarge(int(float(limit[1]) * 1e9))
+                member.enlarge(int(float(limit[1]) * {"M": 1e6, "G": 1e9}[limit[2]]))
 
     def free_space(self):
         """Follows the first remedy that keeps the limits, until usage has none and all members take writes."""

@@ -15,8 +15,8 @@ MEMORY = Limit("fill the memory limit", ["--memory-limit=64MiB"])
 # Long names of bystanders take more than half, so that small records fill the rest sooner.
 LITTLE_MEMORY = MEMORY._replace(bystander_bytes=2600)
 QUOTA = Limit("database space exceeded", [f"--quota-backend-bytes={8 * MIB}"])
-# Two segments of the log take 122 MiB. A majority that the others' writes fill raises NOSPACE.
-DISK = Limit("disk of this member is full|database space exceeded", disk_mebibytes=180)
+# Two segments of the log take half of a small disk. A majority that the others' writes fill raises NOSPACE.
+DISK = Limit("disk of this member is full|database space exceeded", disk_mebibytes=116)
 PREFIX_QUOTA = Limit("prefix quota exceeded")
 
 ALL = ("1-manual", "1-upkeep", "3-manual", "3-upkeep")
@@ -287,10 +287,10 @@ story("prefix-bytes", SOME, full_prefix, "--bytes 2MiB")
 story("prefix-keys", OTHERS, full_prefix, "--keys 2000")
 
 story("disk-keys", ALL, freed, DISK, *LARGE_VALUES)
-story("disk-long-keys", SOME, freed, DISK._replace(ext4=True, disk_mebibytes=200), *LONG_KEYS)
+story("disk-long-keys", SOME, freed, DISK._replace(ext4=True, disk_mebibytes=150), *LONG_KEYS)
 story("disk-short-keys", ALL[1:2], freed, DISK, *SHORT_KEYS)
 story("disk-history", ALL, rewritten, DISK, history(20, 5 * KIB), 800)
-story("disk-leases", ALL[:2], freed, DISK._replace(disk_mebibytes=134), *LEASES)
+story("disk-leases", ALL[:2], freed, DISK._replace(disk_mebibytes=27), *LEASES)
 story("disk-users", ALL, freed, DISK, *LARGE_USERS)
 story("disk-logins", OTHERS, freed, DISK._replace(logins=True), *LARGE_VALUES)
 story("disk-plain-del", ALL[:2], deleted_at_once, DISK, *LONG_KEYS)

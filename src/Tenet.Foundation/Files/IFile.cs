@@ -35,6 +35,12 @@ public interface IFile : IDisposable
     /// <inheritdoc cref="Posix.TryWriteBehind"/>
     internal bool TryWriteBehind() => false;
 
+    /// <summary>Asks the system to free the clean pages of its cache from an offset on.</summary>
+    internal void DropCached(long from)
+    {
+        // Only real files have such a cache.
+    }
+
     /// <summary>Makes content and metadata durable (fsync).</summary>
     void Sync();
 

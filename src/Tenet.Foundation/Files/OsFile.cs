@@ -34,7 +34,7 @@ internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess acce
 
     public void Preallocate(long length)
     {
-        if (Length < length && !Posix.TryPreallocate(handle, length, path))
+        if (!Posix.TryPreallocate(handle, length, path) && Length < length)
             SetLength(length);
     }
 
@@ -47,6 +47,8 @@ internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess acce
     }
 
     bool IFile.TryWriteBehind() => Posix.TryWriteBehind(handle, path);
+
+    void IFile.DropCached(long from) => Posix.DropCached(handle, from);
 
     public void Sync()
     {

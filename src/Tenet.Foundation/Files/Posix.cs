@@ -9,6 +9,8 @@ namespace Tenet.Foundation.Files;
 /// </summary>
 internal static unsafe partial class Posix
 {
+    public const int NoSpaceError = 28;
+
     private const int NotPermittedError = 1;
     private const int NotFoundError = 2;
     private const int InterruptedError = 4;
@@ -16,7 +18,6 @@ internal static unsafe partial class Posix
     private const int IsDirectoryError = 21;
     private const int InvalidError = 22;
     private const int WrongDeviceError = 25;
-    private const int NoSpaceError = 28;
     private const int ReadOnlySystemError = 30;
     private const int OpenReadOnly = 0;
     private const int OpenWriteOnly = 1;
@@ -32,6 +33,7 @@ internal static unsafe partial class Posix
 
     // Linux.
     private const int ProcessPriority = 0;
+    private const int DontNeed = 4;
     private const int OfdSetLock = 37;
     private const int SetSignal = 10;
     private const int SetLease = 1024;
@@ -142,6 +144,12 @@ internal static unsafe partial class Posix
         if (Marshal.GetLastPInvokeError() == NoSpaceError)
             throw Error("fallocate", path);
         return false;
+    }
+
+    public static void DropCached(SafeFileHandle file, long from)
+    {
+        if (OperatingSystem.IsLinux())
+            _ = posix_fadvise(file, from, 0, DontNeed);
     }
 
     public static bool TryFlock(SafeFileHandle file, bool exclusive, string path)
@@ -341,6 +349,9 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fallocate(SafeFileHandle file, int mode, long offset, long length);
+
+    [LibraryImport("libc")]
+    private static partial int posix_fadvise(SafeFileHandle file, long offset, long length, int advice);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int flock(SafeFileHandle file, int operation);

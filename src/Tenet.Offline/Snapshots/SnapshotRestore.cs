@@ -143,7 +143,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         ConfState confState = new([.. map.Members.Select(static founder => founder.Id)]);
         ClusterView cluster = new(map.Members, [], null, DowngradeInfo.None);
         new SnapshotFiles(files, snapshots, log).Save(new Snapshot(lastIndex, Term, confState, V2StoreDocument.Write(cluster)));
-        WriteLog(map, wal.Path, new WalSnapshot(lastIndex, Term, confState), options.SegmentBytes);
+        WriteLog(map, wal.Path, new WalSnapshot(lastIndex, Term, confState), Math.Min(options.SegmentBytes, WalOptions.SegmentBytesAt(files, wal.Path)));
         if (options.Origin is { } origin)
             WholeFile.Write(files, Path.Combine(member, TimelineOrigin.FileName), origin.ToJson());
     }

@@ -1,5 +1,6 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
+using Tenet.Server.Apply;
 using Tenet.Wal;
 
 namespace Tenet.Server.Startup;
@@ -31,6 +32,25 @@ internal static class DataDirectory
         }
     }
 
+    /// <summary>Checks before a new member makes its log, which cannot go on without a second segment.</summary>
+    /// <exception cref="IOException">It would refuse its first write.</exception>
+    public static void RequireSpace(MemberOptions options, MemberEnvironment environment)
+    {
+        IFileSystem files = environment.Files;
+        (string data, string log) = (options.SnapshotDirectory, options.EffectiveWalDirectory);
+        log = files.DirectoryExists(log) ? log : DurableName.ParentOf(log);
+        long logBytes = 2 * environment.WalSegmentBytes;
+
+        // The size that is named leaves space for some data too.
+        if (Shortage(DiskSpace.ReserveMin) is not null)
+            throw new IOException($"a new member {Shortage(2 * DiskSpace.ReserveMin)}; delete other files, or enlarge the volume");
+
+        // Volumes of the same size count as one.
+        string? Shortage(long dataBytes) => files.SpaceOf(log)?.Size == files.SpaceOf(data)?.Size
+            ? new CopySpace(files, data).Shortage(logBytes + dataBytes)
+            : new CopySpace(files, log).Shortage(logBytes) ?? new CopySpace(files, data).Shortage(dataBytes);
+    }
+
     private static void CheckContent(MemberOptions options, MemberEnvironment environment)
     {
         bool isMember = false;
@@ -57,7 +77,14 @@ internal static class DataDirectory
     private static void ProbeWritable(IFileSystem files, string directory)
     {
         string path = Path.Combine(directory, Probe);
-        files.Open(path, FileOpenMode.OpenOrCreate, FileAccess.ReadWrite).Dispose();
-        files.DeleteFile(path);
+        try
+        {
+            files.Open(path, FileOpenMode.OpenOrCreate, FileAccess.ReadWrite).Dispose();
+            files.DeleteFile(path);
+        }
+        catch (IOException full) when (full.HResult == Posix.NoSpaceError)
+        {
+            // The directory is writable. A member on a full disk must start, so that it can be emptied.
+        }
     }
 }

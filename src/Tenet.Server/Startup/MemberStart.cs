@@ -267,6 +267,8 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     private async Task<StartOutcome?> TakeAsync(Placement placement)
     {
         await CheckNewPeersAsync(placement);
+        if (placement is Placement.NewLog)
+            DataDirectory.RequireSpace(options, environment);
         if (placement is not Placement.HasRun lost)
             return Assemble(placement is Placement.NewLog begun ? _recovery.Begin(begun.Start) : _recovery.Restart());
         _damage = new MemberStartException($"{lost.Problem}, but its data directory has no log");

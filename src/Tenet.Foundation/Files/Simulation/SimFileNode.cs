@@ -94,10 +94,10 @@ internal sealed class SimFileNode : SimNode
     {
         lock (_gate)
         {
+            _reservedBytes = Math.Max(_reservedBytes, length);
             if (length <= _length)
                 return;
             _length = length;
-            _reservedBytes = length;
             if (CanCrash)
                 _pending.Add(new Change(length, 0, null, length));
         }

@@ -346,9 +346,8 @@ public sealed class SimFileSystem : IFileSystem
             return;
         lock (_gate)
         {
-            const int NoSpace = 28;
             if (Occupied(_root) + growth > CapacityBytes)
-                throw new IOException($"No space left on device: {path}", NoSpace);
+                throw new IOException($"No space left on device: {path}", Posix.NoSpaceError);
         }
     }
 

@@ -11,8 +11,9 @@ internal sealed record DiskSpace(long Capacity, long Free)
     /// <summary>History may fill this share of the limit. A defragmentation, a leader's snapshot and a healing each need space for a second database.</summary>
     public const double HistoryLevel = 0.4;
 
-    private const long ReserveMin = 4 << 20;
-    private const long ReserveMax = 64 << 20;
+    public const long ReserveMin = 4 << 20;
+    public const long ReserveMax = 64 << 20;
+
     private const long EmptyPages = 16;
     private const long Endless = long.MaxValue / 16;
 

@@ -3,6 +3,7 @@ using Tenet.Protocol.Findings;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Messages;
+using Tenet.Wal;
 
 namespace Tenet.Server.Apply;
 
@@ -148,11 +149,11 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         _ => "enlarge the disk",
     };
 
-    /// <summary>Twice the data fits then. A disk also gets the space for a whole log.</summary>
+    /// <summary>Twice the data fits then. A disk also gets its reserve, and the two segments that the log needs.</summary>
     private long AdvisedBytes() => limit.Name switch
     {
         SpaceLimits.Quota => 2 * Math.Max(limit.Limit, limit.Used),
         SpaceLimits.Memory => MemoryPlan.LimitFor(2 * Math.Max(limit.Limit, limit.Used)),
-        _ => limit.Used + 1_000_000_000,
+        _ => limit.Used + Facts.Disk.ExpiryBytes + DiskSpace.ReserveMax + 2 * new WalOptions().SegmentBytes,
     };
 }
