@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Calls;
@@ -113,6 +114,34 @@ internal sealed class ClientListeners
         foreach (string url in server.Urls)
             log.Info("serving metrics", new LogField("address", url));
         return server;
+    }
+
+    /// <summary>
+    /// Serves these pages where clients get theirs, with the same guards. Any other caller loses its connection without an answer, so that it goes to
+    /// another member as it does from a closed port.
+    /// </summary>
+    public Task<GrpcServer> ServeOnlyAsync(IReadOnlyList<HttpEndpoint> pages)
+    {
+        IReadOnlyList<EtcdUrl> urls = _options.ListenClientHttpUrls.Count > 0 ? _options.ListenClientHttpUrls : _options.ListenClientUrls;
+        HttpAccess access = Access(NoLog.Instance);
+        return GrpcServer.StartAsync(new GrpcServerOptions
+        {
+            Listeners =
+            [
+                .. ByAddress(urls, _clients).Select(Guarded)
+                    .Select(listener => listener with { Grpc = false, TurnsAwayGrpc = true, Endpoints = pages, Access = access, Console = DropOthers }),
+            ],
+            Methods = [],
+            Metrics = new MetricRegistry(),
+            SocketReuse = _options.SocketReuse,
+        });
+
+        ValueTask<EndpointReply?> DropOthers(IFeatureCollection request, string path)
+        {
+            if (!pages.Any(page => page.Path == path))
+                request.GetRequiredFeature<IHttpRequestLifetimeFeature>().Abort();
+            return default;
+        }
     }
 
     /// <summary>Gets the listeners: those for clients, then those for HTTP only.</summary>

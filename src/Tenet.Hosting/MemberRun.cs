@@ -84,7 +84,8 @@ internal sealed class MemberRun : IAsyncDisposable
     public IReadOnlyList<string> PeerUrls => _peers.Urls;
 
     /// <summary>Recovers the member's data, waits until it can serve, and accepts connections of clients.</summary>
-    public static async Task<MemberRun> StartAsync(TenetOptions options, ILog log, AuditLog? audit, TimeSpan healingFor, CancellationToken cancellation)
+    /// <remarks>The client URLs answer probes from <c>silence</c> on.</remarks>
+    public static async Task<MemberRun> StartAsync(TenetOptions options, ILog log, AuditLog? audit, TimeSpan healingFor, TimeSpan silence, CancellationToken cancellation)
     {
         options = options.Complete();
         IFileSystem files = options.Files ?? OsFileSystem.Instance;
@@ -111,7 +112,9 @@ internal sealed class MemberRun : IAsyncDisposable
             using EtcdDiscoveryClient? discovery = options.DiscoveryEndpoints.Count > 0
                 ? ListenerTls.Start(() => new EtcdDiscoveryClient(options, log))
                 : null;
-            member = await StartMemberAsync(options, plan, audit, new MemberEnvironment
+            await using WaitingPages waiting = new(plan);
+            waiting.OpenClientUrls(silence);
+            member = await StartMemberAsync(options, waiting, audit, new MemberEnvironment
             {
                 Files = files,
                 Log = log,
@@ -138,6 +141,7 @@ internal sealed class MemberRun : IAsyncDisposable
             MetricsNames names = new(options, plan.DemandsCertificates, member.Engine.Requests.Access);
             metricsServer = await plan.ServeMetricsAsync(url => names.AtMetricsUrl(ClientListeners.Limited(pages.ForMetrics), url), log, cancellation);
             StartLines.Serving(options, member, log);
+            waiting.Say("the member waits for its cluster");
             await WaitUntilReadyAsync(member, cancellation);
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
             console = options.Console == ConsoleMode.Off || !options.JsonGateway
@@ -147,6 +151,7 @@ internal sealed class MemberRun : IAsyncDisposable
                     RequestBytesMax = options.Member.MaxRequestBytes,
                     OwnUrls = options.Member.AdvertiseClientUrls,
                 };
+            await waiting.DisposeAsync();
             GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, names, console, host, metrics, log), cancellation);
             // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
             if (!plan.DemandsCertificates && !options.SameUserOnly)
@@ -180,10 +185,9 @@ internal sealed class MemberRun : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync(cutOff: false);
 
-    private static async Task<Member> StartMemberAsync(TenetOptions options, ClientListeners listeners, AuditLog? audit, MemberEnvironment environment)
+    private static async Task<Member> StartMemberAsync(TenetOptions options, WaitingPages pages, AuditLog? audit, MemberEnvironment environment)
     {
-        WaitingPages pages = new();
-        await using GrpcServer? waiting = await listeners.ServeMetricsAsync(_ => pages.All, NoLog.Instance, environment.StartCancellation);
+        await using GrpcServer? waiting = await pages.OpenMetricsUrlsAsync(environment.StartCancellation);
         return await Member.StartAsync(options.Member, environment with { Waits = pages.Say }, new MemberFeatures { Audit = audit });
     }
 

@@ -151,9 +151,10 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         for (TenetOptions next = first; ; next = _restart)
         {
             long startedAt = Stopwatch.GetTimestamp();
+            TimeSpan silence = healing.IsRunning || _isRestarting ? TimeSpan.Zero : WaitingPages.UsualStart;
             try
             {
-                return await MemberRun.StartAsync(next, log, options.AuditLog ?? _audit, healing.Elapsed, cancellation);
+                return await MemberRun.StartAsync(next, log, options.AuditLog ?? _audit, healing.Elapsed, silence, cancellation);
             }
             catch (MemberStartException waits) when (waits.HealsOnNextStart)
             {
@@ -169,7 +170,9 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     {
         TimeSpan left = spent < _restarts.Pause ? _restarts.Pause - spent : TimeSpan.Zero;
         log.Warn("the member starts again, to go on with its healing", new("in", left), new("reason", why));
-        await Task.Delay(left, cancellation);
+        cancellation.ThrowIfCancellationRequested();
+        if (left > TimeSpan.Zero)
+            await WaitingPages.PauseAsync(_restart, why, left, cancellation);
         _restarts.Wait();
     }
 }

@@ -36,6 +36,9 @@ public sealed record RpcListener(string Url)
     /// <summary>Whether gRPC calls are answered here.</summary>
     public bool Grpc { get; init; } = true;
 
+    /// <summary>True to close a TLS connection that offers only HTTP/2 before its handshake. A gRPC client then goes to another address.</summary>
+    internal bool TurnsAwayGrpc { get; init; }
+
     /// <summary>Whether the calls are answered as JSON below <c>/v3/</c> as well, and described at <c>/openapi.json</c>.</summary>
     public bool Gateway { get; init; }
 

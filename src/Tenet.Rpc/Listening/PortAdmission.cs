@@ -7,14 +7,16 @@ using Tenet.Transport.Tls;
 namespace Tenet.Rpc.Listening;
 
 /// <summary>Gets slots for the connections of one port, by what their first bytes and their addresses show.</summary>
-internal sealed class PortAdmission(ConnectionAdmission admission, ListenerKind listener, TlsServer? tls)
+internal sealed class PortAdmission(ConnectionAdmission admission, RpcListener listener)
 {
-    private long TlsBytes => tls is { UsesSslStream: true } ? ConnectionAdmission.SslStreamSlotBytes : ConnectionAdmission.TlsSlotBytes;
+    private long TlsBytes => listener.Tls is { UsesSslStream: true } ? ConnectionAdmission.SslStreamSlotBytes : ConnectionAdmission.TlsSlotBytes;
 
     /// <inheritdoc cref="AdmissionCheck"/>
     public AdmissionTicket? AdmitTls(ConnectionContext connection, IReadOnlyList<string> protocols)
     {
         bool isGrpc = protocols.Contains("h2") && !protocols.Contains("http/1.1");
+        if (isGrpc && listener.TurnsAwayGrpc)
+            return null;
         return Admit(connection, protocols.Contains(OperatorProtocol.Name) ? ClientClass.Operator : ClassOf(connection, isGrpc), TlsBytes);
     }
 
@@ -30,7 +32,7 @@ internal sealed class PortAdmission(ConnectionAdmission admission, ListenerKind 
 
     private ClientClass ClassOf(ConnectionContext connection, bool isGrpc)
     {
-        if (listener == ListenerKind.Metrics)
+        if (listener.Kind == ListenerKind.Metrics)
             return ClientClass.Metrics;
         if (!isGrpc)
             return ClientClass.Http;

@@ -37,7 +37,7 @@ internal sealed class SharedPort
         _calls = new CallApplication(services, pages: null);
         _callsAndPages = new CallApplication(services, pages);
         _pages = pages;
-        _admission = new PortAdmission(_usage.Admission, options.Kind, options.Tls);
+        _admission = new PortAdmission(_usage.Admission, options);
         _port = port;
         _port.Admission = _admission.AdmitTls;
         _port.OnShortage = () => _usage.Admission.NoteDescriptorShortage(DescriptorReserve.Limit);
