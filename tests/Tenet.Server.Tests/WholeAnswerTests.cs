@@ -59,7 +59,7 @@ public sealed class WholeAnswerTests
         WatchResponse[] got = [.. responses.Items.Skip(1)];
         Event[] events = [.. got.SelectMany(static response => response.Events)];
         Assert.Equal(messages, got.Length);
-        Assert.All(got, response => Assert.Equal((5L, deleted.Header), (response.WatchId, response.Header)));
+        Assert.All(got, response => Assert.Equal((5L, new ResponseHeader(deleted.Header) { Revision = response.Fragment ? 7 : 8 }), (response.WatchId, response.Header)));
         Assert.All(events, static change => Assert.Equal((Event.Types.EventType.Delete, 8L), (change.Type, change.Kv.ModRevision)));
         Assert.Equal(Values, events.Select(static change => TextOf(change.PrevKv)));
         Assert.Equal(0, call.Account.Held);

@@ -1,4 +1,4 @@
-import { codes, record, Refusal, stream, user } from './api.js';
+import { call, codes, record, Refusal, stream, user } from './api.js';
 import { decode, endOfPrefix, number, show, typed } from './bytes.js';
 import { button, download, h, icon, isInUse, tellProblem } from './dom.js';
 import { changeCells, changeDetails, changeHeads } from './live-change.js';
@@ -143,7 +143,11 @@ class LiveView {
           if (signal.aborted) return;
           isSilent = false;
           if (!isHeld) this.#state = '';
-          if (answer.created) present = Number(answer.header.revision);
+          if (answer.created) {
+            // A watch from the past is created at the revision before its start, so a read tells where the past ends.
+            present = this.#next === 0 ? Number(answer.header.revision) : Infinity;
+            if (this.#next > 0) call('kv/range', { key: create_request.key, count_only: true }, signal).then(({ header }) => { present = Number(header.revision); }, () => {});
+          }
           if (answer.canceled) {
             if (!answer.compact_revision) throw new Refusal(answer.cancel_reason || 'The member ended the watch.', /permission denied/.test(answer.cancel_reason) ? codes.denied : 0);
             this.#add({ note: `The changes from revision ${number(this.#next)} to ${number(answer.compact_revision - 1)} were compacted and cannot be shown.` });

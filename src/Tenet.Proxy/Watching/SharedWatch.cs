@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Proxy.Calls;
@@ -63,7 +64,7 @@ internal sealed class SharedWatch
     /// <summary>True if a server has created the watch.</summary>
     public bool IsOpen { get; private set; }
 
-    /// <summary>True if the watch has caught up with the history, so that events arrive as they happen.</summary>
+    /// <summary>True if events are known to arrive as they happen: the watch neither reads the history nor waits for a future revision.</summary>
     public bool IsLive { get; private set; }
 
     /// <summary>True if no more events will arrive.</summary>
@@ -92,6 +93,7 @@ internal sealed class SharedWatch
         foreach (Watcher watcher in other._watchers)
             Add(watcher);
         other._watchers.Clear();
+        IsLive |= other.IsLive;
         other.Stop();
     }
 
@@ -186,7 +188,8 @@ internal sealed class SharedWatch
 
     /// <summary>True if the watch was reopened in another cluster or at a lower revision. Only its callers can tell a restore from a member that lags.</summary>
     private bool MayBeRestored(WatchResponse response) =>
-        response is { Created: true, Canceled: false, Header: { } header } && _latest.ClusterId != 0 && (header.ClusterId != _latest.ClusterId || header.Revision < _latest.Revision);
+        response is { Created: true, Canceled: false, Header: { } header } && _latest.ClusterId != 0
+        && (header.ClusterId != _latest.ClusterId || header.Revision < WatchHeader.Revision(Next, _latest.Revision));
 
     private async Task AskAsync(IDuplexCall<WatchRequest, WatchResponse> call, CancellationToken over)
     {
@@ -243,8 +246,6 @@ internal sealed class SharedWatch
                 if (_watchers.Count > 1)
                     _metrics.EventsCoalesced.Add(_watchers.Count - 1);
                 Next = Math.Max(Next, last + 1);
-                // While the history is read, the header contains the revision of the store, not that of the events.
-                IsLive |= last == response.Header.Revision;
             }
             else
             {
@@ -280,7 +281,7 @@ internal sealed class SharedWatch
         if (IsOpen)
             return;
         IsOpen = true;
-        IsLive = Next == 0 || header.Revision < Next;
+        IsLive = Next == 0;
         // Another proxy may not know the revision; then that of the first event is used.
         if (Next == 0 && header.Revision > 0)
             Next = header.Revision + 1;

@@ -25,18 +25,18 @@ internal sealed class WatchGroup(WatchedRange range)
     public SharedWatch? FindOpening(Watcher watcher) => Watches.Find(watch => watch is { IsOpen: false, IsEnded: false } && watch.Start == watcher.Start);
 
     /// <summary>
-    /// Moves the watchers of this watch to an older one that is not ahead of it; each watcher knows which events it has seen. Called after
-    /// each batch, so that a watcher with an old start revision has its own watch only until it has caught up.
+    /// Moves the watchers of this watch to another that has reached the same revision. Called after each response, so that a watcher with a start
+    /// revision has its own watch only until it has caught up.
     /// </summary>
     public void Merge(SharedWatch watch)
     {
-        foreach (SharedWatch elder in Watches)
+        if (watch.IsEnded)
+            return;
+        foreach (SharedWatch other in Watches)
         {
-            if (elder == watch)
-                return;
-            if (elder.IsEnded || !elder.IsLive || elder.Next > watch.Next)
+            if (other == watch || other is not { IsOpen: true, IsEnded: false } || other.Next != watch.Next)
                 continue;
-            elder.Absorb(watch);
+            other.Absorb(watch);
             Watches.Remove(watch);
             return;
         }

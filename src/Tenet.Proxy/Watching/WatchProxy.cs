@@ -125,7 +125,8 @@ internal sealed class WatchProxy(Upstream upstream, KeyPrefix prefix, ProxyMetri
                     return false;
                 watcher.Group = group;
                 watch.Add(watcher);
-                header.Revision = Math.Max(header.Revision, watch.Next - 1);
+                if (watch.IsLive)
+                    header.Revision = Math.Max(header.Revision, watch.Next - 1);
                 watcher.Open(header);
                 return true;
             }

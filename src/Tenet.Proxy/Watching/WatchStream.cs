@@ -66,7 +66,11 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
     /// Queues a response without waiting. If a client reads too slowly while others share its watch, its stream is ended; it can reconnect
     /// for the rest.
     /// </summary>
-    public void Post(WatchResponse response, int bytes, int sharers = 1)
+    /// <param name="response">The response. Its header may be shared, and a server's may be ahead of its events.</param>
+    /// <param name="bytes">The size of its events.</param>
+    /// <param name="next">See <see cref="WatchHeader"/>.</param>
+    /// <param name="sharers">The number of watchers that get these events.</param>
+    public void Post(WatchResponse response, int bytes, long next, int sharers = 1)
     {
         // Each shared watch shows the token to a server anew. Only the client can replace an expired one, and it does when its stream ends.
         if (response.Canceled && _hadWatcher && RefusesToken(response))
@@ -82,6 +86,8 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
             _latest = header;
         else if (_latest is { } latest)
             response.Header = latest;
+        if (response.Header is { } given && WatchHeader.Revision(next, given.Revision) is long revision && revision != given.Revision)
+            response.Header = new ResponseHeader(given) { Revision = revision };
         int share = bytes / Math.Max(1, sharers);
         long queued = _queued.Add(bytes, share);
         if ((queued > BytesMax && queued > bytes) || !_outgoing.Writer.TryWrite((response, bytes, share)))
@@ -121,7 +127,11 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
                 switch (request.RequestUnionCase)
                 {
                     case WatchRequest.RequestUnionOneofCase.CreateRequest:
+                        // The response to a progress request speaks for all watchers of the stream, and so must wait for the new one.
+                        bool wasAsked = ForgetProgressRequest();
                         await CreateAsync(request.CreateRequest, cancellation);
+                        if (wasAsked)
+                            AskProgress();
                         break;
                     case WatchRequest.RequestUnionOneofCase.CancelRequest:
                         Cancel(request.CancelRequest.WatchId);
@@ -148,7 +158,8 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
         {
             Post(
                 new WatchResponse { Header = new ResponseHeader(), WatchId = -1, Created = true, Canceled = true, CancelReason = EtcdErrors.WatcherDuplicateId.Message },
-                bytes: 0);
+                bytes: 0,
+                request.StartRevision);
             return;
         }
 
@@ -183,7 +194,7 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
                 TellProgress();
         }
 
-        Post(new WatchResponse { Header = latest, WatchId = id, Canceled = true }, bytes: 0);
+        Post(new WatchResponse { Header = latest, WatchId = id, Canceled = true }, bytes: 0, watcher.Next);
     }
 
     /// <summary>
@@ -195,8 +206,7 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
         HashSet<SharedWatch> sources = [];
         lock (_progress)
         {
-            _awaited.Clear();
-            _reached = null;
+            ForgetProgressRequest();
             foreach (Watcher watcher in _watchers.Values)
             {
                 if (watcher.Source is { } source)
@@ -211,12 +221,24 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
             source.AskProgress();
     }
 
+    /// <returns>False if none was open.</returns>
+    private bool ForgetProgressRequest()
+    {
+        lock (_progress)
+        {
+            bool wasOpen = _awaited.Count > 0;
+            _awaited.Clear();
+            _reached = null;
+            return wasOpen;
+        }
+    }
+
     private void TellProgress()
     {
         if (_awaited.Count == 0 && _reached is { } reached)
         {
             _reached = null;
-            Post(new WatchResponse { Header = reached, WatchId = -1 }, bytes: 0);
+            Post(new WatchResponse { Header = reached, WatchId = -1 }, bytes: 0, reached.Revision + 1);
         }
     }
 }

@@ -52,7 +52,7 @@ internal sealed class Watcher(WatchStream stream, long id, WatchCreateRequest re
     /// <summary>Tells the client that the watcher is refused.</summary>
     public void Refuse(WatchResponse refusal)
     {
-        stream.Post(refusal, bytes: 0);
+        stream.Post(refusal, bytes: 0, Start);
         _opened.TrySetResult(false);
     }
 
@@ -113,8 +113,8 @@ internal sealed class Watcher(WatchStream stream, long id, WatchCreateRequest re
             int more = change.CalculateSize();
             if (piece.Events.Count > 0 && bytes + more >= PieceBytesMax)
             {
-                piece.Fragment = true;
-                Post(piece, bytes);
+                piece.Fragment = change.Kv.ModRevision == piece.Events[^1].Kv.ModRevision;
+                Post(piece, bytes, change.Kv.ModRevision);
                 piece = new WatchResponse { Header = whole.Header };
                 bytes = 0;
             }
@@ -126,10 +126,10 @@ internal sealed class Watcher(WatchStream stream, long id, WatchCreateRequest re
         Post(piece, bytes);
     }
 
-    private void Post(WatchResponse response, int bytes)
+    private void Post(WatchResponse response, int bytes, long? next = null)
     {
         Latest = response.Header;
         response.WatchId = id;
-        stream.Post(response, bytes, sharers: Source?.WatcherCount ?? 1);
+        stream.Post(response, bytes, next ?? Next, sharers: Source?.WatcherCount ?? 1);
     }
 }

@@ -26,9 +26,6 @@ internal ref struct HistoryCursor
         _all = _changes is null ? MvccStore.ScanFrom(_read, from) : null;
     }
 
-    /// <summary>True if it gives only records of the wanted keys.</summary>
-    public readonly bool SkipsOthers => _changes is not null;
-
     public StoredRevision Position { get; private set; }
 
     public ReadOnlySpan<byte> Record { get; private set; }

@@ -8,12 +8,6 @@ namespace Tenet.State.Mvcc;
 /// <content>History by revision, for watchers that catch up.</content>
 public sealed partial class MvccStore
 {
-    /// <summary>A response of a watcher that catches up has the events of one window of so many revisions.</summary>
-    internal const int WindowRevisions = 1000;
-
-    /// <summary>A page has events in at most so many windows, so that the responses of a watcher fit into its stream's queue.</summary>
-    private const int PageWindowsMax = 32;
-
     private const long LargeRevisionBytes = 8 << 20;
 
     /// <summary>
@@ -36,7 +30,6 @@ public sealed partial class MvccStore
         if (fromRevision > view.CurrentRevision)
             return new HistoryPage(events, fromRevision);
         HistoryCursor cursor = new(this, view, watched, new Revision(fromRevision, 0), view.CurrentRevision);
-        int windows = 1;
         long bytes = 0;
         int firstOfRevision = 0;
         long bytesBeforeRevision = 0;
@@ -45,9 +38,7 @@ public sealed partial class MvccStore
             (Revision revision, bool tombstone) = cursor.Position;
             if (events.Count > 0 && revision.Main != events[^1].Revision.Main)
             {
-                if (cursor.SkipsOthers && WindowOf(revision) != WindowOf(events[^1].Revision))
-                    windows++;
-                if (bytes >= maxBytes || windows > PageWindowsMax)
+                if (bytes >= maxBytes)
                     return new HistoryPage(events, revision.Main);
                 (firstOfRevision, bytesBeforeRevision) = (events.Count, bytes);
             }
@@ -59,8 +50,6 @@ public sealed partial class MvccStore
         }
 
         return new HistoryPage(events, view.CurrentRevision + 1);
-
-        long WindowOf(Revision position) => (position.Main - fromRevision) / WindowRevisions;
     }
 
     /// <summary>Reads the events of a key range in one slice of the history.</summary>

@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Tenet.State.Watch;
 
 /// <summary>
@@ -41,13 +39,6 @@ internal sealed class EventBatch
         if (events.Count < filtered.Events.Length / 2)
             events = events.ToArray();
         return new EventRun(events, filtered.BytesBefore[end] - filtered.BytesBefore[start]);
-    }
-
-    /// <summary>Gets the first revision from <paramref name="from"/> on that has an event; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long NextRevision(long from)
-    {
-        int index = FirstAfter(CollectionsMarshal.AsSpan(_events), from - 1);
-        return index < _events.Count ? _events[index].Revision : long.MaxValue;
     }
 
     private Filtered Filter(int filter)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;
 using Tenet.State.Mvcc.Index;
@@ -8,13 +9,13 @@ using Tenet.State.Mvcc.Index;
 namespace Tenet.State.Watch;
 
 /// <summary>
-/// A large watch response, as one message or as its fragments. Events and previous values come from memory or from a pinned view. The bytes are those
+/// A large watch response, as one message or as several. Events and previous values come from memory or from a pinned view. The bytes are those
 /// of <see cref="WatchReplyCodec"/>.
 /// </summary>
 /// <param name="store">The store; it may be null if there is no view.</param>
 /// <param name="reply">The response.</param>
 /// <param name="view">The view for stored events and previous values; null if all are in memory.</param>
-/// <param name="fragmentBytes">The size from which the response is split, if its watcher allows that.</param>
+/// <param name="fragmentBytes">The size at which a message ends: between two revisions, or anywhere if its watcher allows fragments.</param>
 internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedView? view, long fragmentBytes) : PiecewiseMessage
 {
     private const int BriefBytes = 32 * 1024;
@@ -22,6 +23,10 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
     private Position _start = new(0, reply.Stored?.First ?? default);
     private Position _at;
     private bool _isAtEnd;
+    private long _lastRevision;
+
+    /// <summary>The revision of the first event that is left for the next message; 0 if the measured one is the last.</summary>
+    private long _cutAt;
     private bool _isFragment;
     private long _eventBytes;
     private int _largest;
@@ -44,15 +49,14 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
     /// <summary>True if encoding it takes less time than waking another thread.</summary>
     public bool IsBrief => IsInMemory && reply.EventBytes <= BriefBytes;
 
-    private WatchReply Prefix => reply with { Events = default, Fragment = _isFragment };
+    private WatchReply Prefix => reply with { Events = default, Fragment = _isFragment, Revision = WatchHeader.Revision(_cutAt, reply.Revision) };
 
     public override IEnumerable<ReadStep> Measure(CallAccount? account)
     {
         RecordSink sink = new() { StepBytesMax = store?.Limits.StepBytes ?? RecordSink.StepBytes };
-        (_at, _isAtEnd, _isFragment, EventCount) = (_start, false, false, 0);
-        long bytesMax = reply.MayBeFragmented ? fragmentBytes : long.MaxValue;
-        while (!_isAtEnd && !_isFragment && sink.Length <= LengthMax)
-            yield return Step(sink, int.MaxValue, bytesMax);
+        (_at, _isAtEnd, _cutAt, _isFragment, EventCount) = (_start, false, 0, false, 0);
+        while (!_isAtEnd && _cutAt == 0 && sink.Length <= LengthMax)
+            yield return Step(sink, int.MaxValue, fragmentBytes);
         (_eventBytes, _largest) = (sink.Length, sink.Largest);
     }
 
@@ -66,11 +70,11 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
             yield return Step(sink, count, long.MaxValue);
     }
 
-    /// <summary>Goes on to the next fragment after the message was written; false if there is none.</summary>
+    /// <summary>Goes on to the next message after this one was written; false if there is none.</summary>
     public bool MoveNext()
     {
         _start = _at;
-        return _isFragment;
+        return _cutAt != 0;
     }
 
     /// <summary>Takes all steps at once, and keeps the messages in memory whatever their size.</summary>
@@ -103,18 +107,22 @@ internal sealed class EventMessages(MvccStore? store, WatchReply reply, PinnedVi
         ReadOnlySpan<WatchEvent> events = NextEvents(sink.StepBytesMax, out Revision next, out bool hasMore);
         using BackendRead? read = reply.WithPrevious && view is not null ? store!.OpenRead(view) : null;
         long start = sink.Length;
-        // As in etcd, a fragment ends before the event with which it would reach the limit.
         long prefix = WatchReplyCodec.Instance.SizeOf(reply with { Events = default, Fragment = true });
         int taken = 0;
         for (; taken < events.Length && EventCount < countMax && sink.Length - start < sink.StepBytesMax; taken++, EventCount++)
         {
             ReadOnlySpan<byte> previous = Previous is { } own ? own[_at.Index + taken] : PreviousOf(events[taken], read);
-            if (EventCount > 0 && prefix + sink.Length + events[taken].SizeWith(previous) >= bytesMax)
+            long revision = events[taken].Revision;
+
+            // As in etcd, a message ends before the event with which it would reach the limit.
+            bool isFull = EventCount > 0 && prefix + sink.Length + events[taken].SizeWith(previous) >= bytesMax;
+            if (isFull && (reply.MayBeFragmented || revision != _lastRevision))
             {
-                _isFragment = true;
+                (_cutAt, _isFragment) = (revision, revision == _lastRevision);
                 break;
             }
 
+            _lastRevision = revision;
             events[taken].AddTo(sink, previous);
         }
 

@@ -52,11 +52,11 @@ public sealed partial class WatchHub : ILargeWriteObserver
         ContinueWaiters();
     }
 
-    private static bool TryDeliverNeedsLock(Watcher watcher, in EventSpan events, long headerRevision)
+    private bool TryDeliverNeedsLock(Watcher watcher, in EventSpan events, long last)
     {
         if (events.CountFor(watcher) == 0)
             return true;
-        if (!watcher.Stream.TryQueue(ReplyFor(watcher, headerRevision), watcher, events))
+        if (!watcher.Stream.TryQueue(EventReplyNeedsLock(watcher, last), watcher, events))
             return false;
         watcher.HadEvents = true;
         return true;

@@ -1,5 +1,6 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Mvcc;
@@ -9,7 +10,7 @@ namespace Tenet.State.Watch;
 
 /// <summary>
 /// All watchers of a member (docs/spec/api.md, 2.3). Each watcher gets every event of its range exactly once, ordered by revision, from its
-/// start revision on. Events of one revision are in one response, unless the watcher allows fragments.
+/// start revision on. Events of one revision are in one response, unless the watcher allows fragments. Each header is a <see cref="WatchHeader"/>.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -27,8 +28,8 @@ namespace Tenet.State.Watch;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class WatchHub : IMvccObserver
 {
-    /// <summary>The maximum number of different revisions in one catch-up response.</summary>
-    private const int RevisionsPerReplyMax = MvccStore.WindowRevisions;
+    /// <summary>Watchers that are less than so many revisions ahead of another share its catch-up pass.</summary>
+    private const int NearbyRevisions = 1000;
 
     /// <summary>The maximum number of watchers in one catch-up pass, which limits how long it holds the lock.</summary>
     private const int WatchersPerPassMax = 4096;
@@ -202,7 +203,7 @@ public sealed partial class WatchHub : IMvccObserver
             foreach (Watcher watcher in watchers)
             {
                 if (watcher.State == WatcherState.Reading)
-                    ServeNeedsLock(watcher, end, present);
+                    ServeNeedsLock(watcher, end);
             }
 
             foreach (Watcher watcher in watchers)
@@ -270,12 +271,12 @@ public sealed partial class WatchHub : IMvccObserver
         {
             if (Refusal(stream, request, key, end) is { } reason)
             {
-                RefuseNeedsLock(stream, reason);
+                RefuseNeedsLock(stream, request, reason);
                 return;
             }
 
             Watcher watcher = RegisterNeedsLock(stream, request, key, end);
-            stream.Answer(new WatchReply { WatchId = watcher.Id, Revision = _revision, Created = true });
+            stream.Answer(ReplyNeedsLock(watcher.Id, request.StartRevision) with { Created = true });
             unsynced = request.StartRevision != 0 && request.StartRevision <= _revision;
             watcher.NextRevision = request.StartRevision == 0 ? _revision + 1 : request.StartRevision;
             if (unsynced)
@@ -288,10 +289,10 @@ public sealed partial class WatchHub : IMvccObserver
             Options.WorkArrived();
     }
 
-    internal void Refuse(WatchStream stream, string reason)
+    internal void Refuse(WatchStream stream, WatchCreateRequest request, string reason)
     {
         lock (_lock)
-            RefuseNeedsLock(stream, reason);
+            RefuseNeedsLock(stream, request, reason);
     }
 
     internal void Cancel(WatchStream stream, long id)
@@ -332,7 +333,7 @@ public sealed partial class WatchHub : IMvccObserver
             }
 
             if (stream.Watchers.Count > 0)
-                stream.Answer(new WatchReply { WatchId = NoWatcher, Revision = _revision });
+                stream.Answer(ReplyNeedsLock(NoWatcher, _revision + 1));
         }
     }
 
@@ -363,7 +364,7 @@ public sealed partial class WatchHub : IMvccObserver
             List<(byte[] Key, long Lag)> lags = new(stream.Watchers.Count);
             foreach (Watcher watcher in stream.Watchers.Values.Where(static watcher => watcher.State != WatcherState.Compacted))
             {
-                long next = unsent.GetValueOrDefault(watcher.Id, watcher.State == WatcherState.Synced ? _revision + 1 : watcher.NextRevision);
+                long next = unsent.GetValueOrDefault(watcher.Id, NextRevisionNeedsLock(watcher));
                 lags.Add((watcher.Range.Key, _revision + 1 - next));
             }
 
@@ -404,17 +405,24 @@ public sealed partial class WatchHub : IMvccObserver
     private void CancelNeedsLock(Watcher watcher, string? reason)
     {
         WatchStream stream = watcher.Stream;
+        long next = NextRevisionNeedsLock(watcher);
         stream.Watchers.Remove(watcher.Id);
         UnregisterNeedsLock(watcher);
         stream.Account?.Charge(-watcher.Bytes);
         if (stream.Victims.Count == 0)
             _streamsWithVictims.Remove(stream);
         stream.AllowWatchers(stream.Watchers.Count);
-        stream.Answer(new WatchReply { WatchId = watcher.Id, Revision = _revision, Canceled = true, CancelReason = reason });
+        stream.Answer(ReplyNeedsLock(watcher.Id, next) with { Canceled = true, CancelReason = reason });
     }
 
-    private void RefuseNeedsLock(WatchStream stream, string reason) =>
-        stream.Answer(new WatchReply { WatchId = NoWatcher, Revision = _revision, Created = true, Canceled = true, CancelReason = reason });
+    private void RefuseNeedsLock(WatchStream stream, WatchCreateRequest request, string reason) =>
+        stream.Answer(ReplyNeedsLock(NoWatcher, request.StartRevision) with { Created = true, Canceled = true, CancelReason = reason });
+
+    /// <summary>The first revision whose events are not queued for a watcher, apart from held ones.</summary>
+    private long NextRevisionNeedsLock(Watcher watcher) => watcher.State == WatcherState.Synced ? _revision + 1 : watcher.NextRevision;
+
+    /// <summary>Begins a response after which the watcher lacks the events from <paramref name="next"/> on. A stream sends in the order of its queue.</summary>
+    private WatchReply ReplyNeedsLock(long watchId, long next) => new() { WatchId = watchId, Revision = WatchHeader.Revision(next, _revision) };
 
     private static string? Refusal(WatchStream stream, WatchCreateRequest request, byte[] key, byte[]? end)
     {
@@ -520,15 +528,16 @@ public sealed partial class WatchHub : IMvccObserver
         }
     }
 
-    private static WatchReply ReplyFor(Watcher watcher, long headerRevision) =>
-        new() { WatchId = watcher.Id, Revision = headerRevision, WithPrevious = watcher.WithPrevious, MayBeFragmented = watcher.MayBeFragmented };
+    private WatchReply EventReplyNeedsLock(Watcher watcher, long last) =>
+        ReplyNeedsLock(watcher.Id, last + 1) with { WithPrevious = watcher.WithPrevious, MayBeFragmented = watcher.MayBeFragmented };
 
+    /// <summary>Queues all events that the watcher lacks up to the revision <paramref name="last"/>.</summary>
     /// <returns>False if there are events and the stream has no space for them.</returns>
-    private static bool TryDeliverNeedsLock(Watcher watcher, EventRun events, long headerRevision)
+    private bool TryDeliverNeedsLock(Watcher watcher, EventRun events, long last)
     {
         if (events.IsEmpty)
             return true;
-        if (!watcher.Stream.TryQueue(ReplyFor(watcher, headerRevision) with { Events = events.Events, EventBytes = events.Bytes }, watcher))
+        if (!watcher.Stream.TryQueue(EventReplyNeedsLock(watcher, last) with { Events = events.Events, EventBytes = events.Bytes }, watcher))
             return false;
         watcher.HadEvents = true;
         return true;
@@ -544,7 +553,7 @@ public sealed partial class WatchHub : IMvccObserver
     }
 
     /// <summary>
-    /// Removes the unsynced watcher that has waited longest, and those that are at most one response's number of revisions ahead of it.
+    /// Removes the unsynced watcher that has waited longest, and those that are a little ahead of it.
     /// Cancels watchers whose history is compacted.
     /// </summary>
     private List<Watcher> DequeuePassNeedsLock(out long from)
@@ -567,7 +576,7 @@ public sealed partial class WatchHub : IMvccObserver
         taken.Add(first);
         _unsynced.Remove(first);
         if (!first.ReadsAlone)
-            _unsynced.RemoveBetween(from, from + RevisionsPerReplyMax - 1, WatchersPerPassMax, taken);
+            _unsynced.RemoveBetween(from, from + NearbyRevisions - 1, WatchersPerPassMax, taken);
         foreach (Watcher watcher in taken)
             watcher.State = WatcherState.Reading;
         return taken;
@@ -634,25 +643,21 @@ public sealed partial class WatchHub : IMvccObserver
     }
 
     /// <summary>Sends a watcher its events from a catch-up pass and updates its state.</summary>
-    private void ServeNeedsLock(Watcher watcher, long end, long present)
+    private void ServeNeedsLock(Watcher watcher, long end)
     {
-        while (watcher.NextRevision <= end)
+        if (watcher.NextRevision <= end)
         {
-            // A page can span any number of revisions, so windows without events are passed at once. A large revision is the page's last.
-            long quiet = Math.Min(end, watcher.Range.Found!.NextRevision(watcher.NextRevision)) - watcher.NextRevision;
-            watcher.NextRevision += quiet - quiet % RevisionsPerReplyMax;
-            long last = Math.Min(end, watcher.NextRevision + RevisionsPerReplyMax - 1);
-            EventSpan large = watcher.Range.FoundSpan;
-            bool isDelivered = !large.IsEmpty && large.First.Main <= last
-                ? TryDeliverNeedsLock(watcher, large, present)
-                : TryDeliverNeedsLock(watcher, watcher.Range.Found.For(watcher, watcher.NextRevision, last), present);
+            // A large revision has a page of its own.
+            bool isDelivered = watcher.Range.FoundSpan is { IsEmpty: false } large
+                ? TryDeliverNeedsLock(watcher, large, end)
+                : TryDeliverNeedsLock(watcher, watcher.Range.Found!.For(watcher, watcher.NextRevision, end), end);
             if (!isDelivered)
             {
                 AddVictimNeedsLock(watcher);
                 return;
             }
 
-            watcher.NextRevision = last + 1;
+            watcher.NextRevision = end + 1;
         }
 
         if (watcher.NextRevision > _revision)
@@ -674,7 +679,7 @@ public sealed partial class WatchHub : IMvccObserver
             if (!watcher.NotifiesProgress)
                 continue;
             if (!watcher.HadEvents && IsUpToDateNeedsLock(watcher))
-                stream.Notify(new WatchReply { WatchId = watcher.Id, Revision = _revision });
+                stream.Notify(ReplyNeedsLock(watcher.Id, _revision + 1));
             watcher.HadEvents = false;
         }
     }

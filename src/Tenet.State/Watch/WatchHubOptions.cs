@@ -23,7 +23,7 @@ public sealed record WatchHubOptions
     public Action ProgressIsNearer { get; init; } = static () => { };
 
     /// <summary>
-    /// The size from which a response is sent in fragments to a watcher that allows it: the largest request plus 512 KiB.
+    /// The size at which a response ends: the largest request plus 512 KiB. It ends within a revision only for a watcher that allows fragments.
     /// </summary>
     public long FragmentBytes { get; init; } = 1_572_864 + 524_288;
 

@@ -13,7 +13,7 @@ public readonly record struct WatchReply
     /// <summary>The watch ID; −1 for none.</summary>
     public long WatchId { get; internal init; }
 
-    /// <summary>The store revision for the header; 0 in a response that cancels a watcher because its history is compacted.</summary>
+    /// <summary>The revision up to which the watcher has all events after this response; 0 in a response that cancels a watcher because its history is compacted.</summary>
     public long Revision { get; internal init; }
 
     /// <summary>The cluster ID for the header.</summary>
@@ -37,7 +37,7 @@ public readonly record struct WatchReply
     /// <summary>The reason of a cancellation; null for none.</summary>
     public string? CancelReason { get; internal init; }
 
-    /// <summary>True if more fragments of the same response follow.</summary>
+    /// <summary>True if the next response has more events of the last revision.</summary>
     public bool Fragment { get; internal init; }
 
     /// <summary>The number of events.</summary>

@@ -107,16 +107,11 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
     }
 
     /// <summary>Responds to a create request that is refused before a watcher is created.</summary>
-    public void Refuse(string reason)
+    internal void Refuse(WatchCreateRequest request, string reason)
     {
-        _hub.Refuse(this, reason);
+        _hub.Refuse(this, request, reason);
         _hub.ContinueWaiters();
     }
-
-    /// <inheritdoc cref="WaitForRequestSpaceAsync"/>
-    [Obsolete("Use WaitForRequestSpaceAsync.")]
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ValueTask WaitForRequestRoomAsync() => WaitForRequestSpaceAsync();
 
     /// <summary>
     /// Completes when the next request may be read, because few responses to requests are queued, or when the stream is closed.
@@ -134,8 +129,7 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
     }
 
     /// <summary>
-    /// Gets the next response, if there is one. Loads previous values on the thread of the writer, and splits a response that is too long
-    /// if its watcher allows fragments.
+    /// Gets the next response, if there is one. Loads previous values on the thread of the writer, and splits a response that is too long.
     /// </summary>
     public bool TryTake(out WatchReply reply)
     {

@@ -25,6 +25,9 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecew
     /// <summary>New streams deliver their answers only after this.</summary>
     public Task StreamsWaitFor { get; set; } = Task.CompletedTask;
 
+    /// <summary>Gives what an answer of a stream waits for before it is delivered.</summary>
+    public Func<object?, Task> Holds { get; set; } = static _ => Task.CompletedTask;
+
     public ConcurrentQueue<(string Path, CallOptions Options)> Calls { get; } = new();
 
     public int Count(string path) => Calls.Count(call => call.Path == path);
@@ -77,10 +80,11 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecew
         where TResponse : class
     {
         Calls.Enqueue((method.Path, options));
-        return new Breakable<TRequest, TResponse>(server.Duplex(method, options, cancellation), StreamsWaitFor, IsCutOff ? new CancellationToken(canceled: true) : _break.Token);
+        return new Breakable<TRequest, TResponse>(this, server.Duplex(method, options, cancellation), StreamsWaitFor, IsCutOff ? new CancellationToken(canceled: true) : _break.Token);
     }
 
-    private sealed class Breakable<TRequest, TResponse>(IDuplexCall<TRequest, TResponse> call, Task released, CancellationToken broken) : IDuplexCall<TRequest, TResponse>
+    private sealed class Breakable<TRequest, TResponse>(UpstreamProbe probe, IDuplexCall<TRequest, TResponse> call, Task released, CancellationToken broken)
+        : IDuplexCall<TRequest, TResponse>
         where TRequest : class
         where TResponse : class
     {
@@ -94,7 +98,9 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecew
             try
             {
                 await released.WaitAsync(either.Token);
-                return await call.ReadAsync(either.Token);
+                TResponse? response = await call.ReadAsync(either.Token);
+                await probe.Holds(response).WaitAsync(either.Token);
+                return response;
             }
             catch (Exception) when (broken.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {

@@ -203,11 +203,47 @@ public sealed class WatchProxyTests
         for (int i = 0; i < 3; i++)
             await bed.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B($"a{i}"), Value = large }, CallOptions.None);
         await using WatchCaller caller = new(bed.Client);
-        await caller.WatchAsync("a", start: 1, more: static request => (request.RangeEnd, request.Fragment) = (B("b"), true));
+        await caller.WatchAsync("a", more: static request => (request.RangeEnd, request.Fragment, request.PrevKv) = (B("b"), true, true));
+        await bed.Client.UnaryAsync(KvMethods.DeleteRange, new DeleteRangeRequest { Key = B("a"), RangeEnd = B("b") }, CallOptions.None);
         WatchResponse first = await caller.ReadAsync();
         WatchResponse second = await caller.ReadAsync();
-        Assert.Equal((2, true), (first.Events.Count, first.Fragment));
-        Assert.Equal((1, false), (second.Events.Count, second.Fragment));
+        Assert.Equal((2, true, 4), (first.Events.Count, first.Fragment, first.Header.Revision));
+        Assert.Equal((1, false, 5), (second.Events.Count, second.Fragment, second.Header.Revision));
+    }
+
+    [Fact]
+    public async Task A_watcher_of_new_events_does_not_share_the_watch_of_one_that_starts_in_the_future()
+    {
+        await using ProxyBed bed = await StartAsync();
+        await using WatchCaller early = new(bed.Client);
+        await early.WatchAsync("a", start: 4);
+        await using WatchCaller present = new(bed.Client);
+        Assert.Equal(1, (await present.WatchAsync("a")).Header.Revision);
+        for (int revision = 2; revision <= 4; revision++)
+            await bed.PutAsync("a", $"{revision}");
+        Assert.Equal(["2", "3", "4"], await present.EventsAsync(3));
+        Assert.Equal(["4"], await early.EventsAsync(1));
+        await Eventually.TrueAsync("the watches are merged", () => bed.Proxy.WatchCount == 1);
+    }
+
+    [Fact]
+    public async Task Progress_that_was_asked_for_earlier_does_not_pass_over_the_history_of_a_new_watcher()
+    {
+        await using ProxyBed bed = await StartAsync();
+        await bed.PutAsync("b", "old");
+        await using WatchCaller caller = new(bed.Client);
+        await caller.WatchAsync("a");
+
+        // The first watcher's answer to the request is held back until the second exists, and the second's history until after that.
+        TaskCompletionSource first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource history = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        bed.Probe.Holds = response => response is WatchResponse { WatchId: -1 } ? first.Task : response is WatchResponse { Events.Count: > 0 } ? history.Task : Task.CompletedTask;
+        await caller.SendAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
+        await caller.WatchAsync("b", start: 2);
+        first.SetResult();
+        await bed.PutAsync("other", "");
+        history.SetResult();
+        Assert.Single((await caller.ReadAsync()).Events);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class WatchStreamTests
         int posted = 0;
         while (!serving.IsCompleted && posted < 100_000)
         {
-            stream.Post(new WatchResponse(), bytes: 1_000);
+            stream.Post(new WatchResponse(), bytes: 1_000, next: 0);
             posted++;
             if (posted > 1_100)
                 await Task.Yield();

@@ -21,8 +21,8 @@ public sealed class WatchCheckerTests
     [Fact]
     public void All_events_in_order_are_accepted_in_one_response_or_in_several()
     {
-        Assert.Null(Check(Watch(2), Created(5), Events(5, Due(2), Due(3), Due(4), Due(5))));
-        Assert.Null(Check(Watch(2), Created(5), Events(2, Due(2)), Events(3, Due(3)), Progress(3), Events(5, Due(4), Due(5)), Progress(5)));
+        Assert.Null(Check(Watch(2), Created(1), Events(5, Due(2), Due(3), Due(4), Due(5))));
+        Assert.Null(Check(Watch(2), Created(1), Events(2, Due(2)), Events(3, Due(3)), Progress(3), Events(5, Due(4), Due(5)), Progress(5)));
     }
 
     [Fact]
@@ -30,31 +30,42 @@ public sealed class WatchCheckerTests
         Assert.Null(Check(Watch(0), Created(3), Events(4, Due(4)), Events(5, Due(5))));
 
     [Fact]
-    public void A_missing_event_is_found() => AssertFound("due is", Watch(2), Created(5), Events(2, Due(2)), Events(4, Due(4)));
+    public void A_missing_event_is_found() => AssertFound("due is", Watch(2), Created(1), Events(2, Due(2)), Events(4, Due(4)));
 
     [Fact]
-    public void An_event_sent_twice_is_found() => AssertFound("due is", Watch(2), Created(5), Events(2, Due(2)), Events(2, Due(2)));
+    public void An_event_sent_twice_is_found() => AssertFound("due is", Watch(2), Created(1), Events(2, Due(2)), Events(2, Due(2)));
 
     [Fact]
-    public void A_torn_revision_is_found() => AssertFound("torn", Watch(2), Created(5), Events(2, Due(2)), Events(3, [Due(3)[0]]));
+    public void A_torn_revision_is_found() => AssertFound("torn", Watch(2), Created(1), Events(2, Due(2)), Events(3, [Due(3)[0]]));
 
     [Fact]
     public void A_revision_may_come_in_fragments_if_that_was_asked_for()
     {
-        WatchResponse first = Events(3, [Due(3)[0]]);
+        WatchResponse first = Events(2, [Due(3)[0]]);
         first.Fragment = true;
         WatchRecord watch = Watch(3);
-        AssertFound("not asked for", watch, Created(5), first, Events(3, [Due(3)[1]]));
+        AssertFound("not asked for", watch, Created(2), first, Events(3, [Due(3)[1]]));
         watch.Request.Fragment = true;
         watch.Responses.Clear();
-        Assert.Null(Check(watch, Created(5), first, Events(3, [Due(3)[1]])));
+        Assert.Null(Check(watch, Created(2), first, Events(3, [Due(3)[1]])));
     }
 
     [Fact]
-    public void Progress_ahead_of_an_event_is_found() => AssertFound("ahead of", Watch(2), Created(5), Events(2, Due(2)), Progress(3));
+    public void Progress_ahead_of_an_event_is_found() => AssertFound("ahead of", Watch(2), Created(1), Events(2, Due(2)), Progress(3));
 
     [Fact]
-    public void A_header_behind_its_events_is_found() => AssertFound("header", Watch(2), Created(5), Events(1, Due(2)));
+    public void Any_header_that_covers_an_event_which_has_not_come_is_found()
+    {
+        AssertFound("ahead of", Watch(2), Created(5));
+        AssertFound("ahead of", Watch(2), Created(1), Events(5, Due(2)));
+        AssertFound("ahead of", Watch(2), Created(1), new WatchResponse { Canceled = true, Header = new ResponseHeader { Revision = 2 } });
+        WatchRecord watch = Watch(3);
+        watch.Request.Fragment = true;
+        AssertFound("ahead of", watch, Created(2), new WatchResponse(Events(3, [Due(3)[0]])) { Fragment = true });
+    }
+
+    [Fact]
+    public void A_header_behind_its_events_is_found() => AssertFound("header", Watch(2), Created(1), Events(1, Due(2)));
 
     [Fact]
     public void A_watcher_that_is_never_created_is_found_unless_it_had_no_time()
@@ -70,7 +81,7 @@ public sealed class WatchCheckerTests
     {
         WatchRecord watch = Watch(2);
         watch.MustReach = 4;
-        AssertFound("never got", watch, Created(5), Events(2, Due(2)), Events(3, Due(3)));
+        AssertFound("never got", watch, Created(1), Events(2, Due(2)), Events(3, Due(3)));
     }
 
     [Fact]
@@ -79,7 +90,7 @@ public sealed class WatchCheckerTests
         WatchRecord watch = Watch(2);
         watch.Request.Filters.Add(WatchCreateRequest.Types.FilterType.Noput);
         watch.MustReach = 5;
-        Assert.Null(Check(watch, Created(5), Events(4, Due(4))));
+        Assert.Null(Check(watch, Created(1), Events(4, Due(4))));
     }
 
     [Fact]
@@ -88,22 +99,22 @@ public sealed class WatchCheckerTests
         WatchRecord watch = Watch(4);
         watch.Request.PrevKv = true;
         Event deletion = Due(4)[0].Clone();
-        AssertFound("previous pair", watch, Created(5), Events(4, [deletion]));
+        AssertFound("previous pair", watch, Created(3), Events(4, [deletion]));
         watch.Responses.Clear();
         deletion.PrevKv = _model.Find(Utf8("a"), 3);
-        Assert.Null(Check(watch, Created(5), Events(4, [deletion])));
+        Assert.Null(Check(watch, Created(3), Events(4, [deletion])));
         watch.Responses.Clear();
         deletion.PrevKv = _model.Find(Utf8("a"), 2);
-        AssertFound("previous pair", watch, Created(5), Events(4, [deletion]));
+        AssertFound("previous pair", watch, Created(3), Events(4, [deletion]));
     }
 
     [Fact]
     public void A_cancellation_for_compaction_must_be_true()
     {
         WatchResponse canceled = new() { Canceled = true, CompactRevision = 4, Header = new ResponseHeader() };
-        AssertFound("nobody has compacted", Watch(2), Created(5), canceled);
-        Assert.Null(WatchChecker.Check(With(Watch(2), Created(5), canceled), _model, [4]));
-        Assert.NotNull(WatchChecker.Check(With(Watch(4), Created(5), canceled), _model, [4]));
+        AssertFound("nobody has compacted", Watch(2), Created(1), canceled);
+        Assert.Null(WatchChecker.Check(With(Watch(2), Created(1), canceled), _model, [4]));
+        Assert.NotNull(WatchChecker.Check(With(Watch(4), Created(3), canceled), _model, [4]));
     }
 
     private static ByteString Utf8(string text) => ByteString.CopyFromUtf8(text);

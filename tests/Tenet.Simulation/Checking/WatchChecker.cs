@@ -5,7 +5,7 @@ namespace Tenet.Simulation.Checking;
 
 /// <summary>
 /// Whether a watcher got what it was promised (docs/spec/api.md, 2.3): every event of its range from its start on, in order, none twice, none
-/// missing, all events of one revision together, and no progress notice ahead of an event.
+/// missing, all events of one revision together, and no event after a header that covers it.
 /// </summary>
 internal sealed class WatchChecker
 {
@@ -66,11 +66,11 @@ internal sealed class WatchChecker
             }
             else
             {
-                problem = CheckProgress(response);
+                problem = _inFragments ? "a progress notice between two fragments" : null;
             }
 
-            if (problem is not null)
-                return $"{problem}: {response}";
+            if ((problem ?? CheckHeader(response)) is { } found)
+                return $"{found}: {response}";
         }
 
         if (_record.MustReach == 0)
@@ -93,7 +93,7 @@ internal sealed class WatchChecker
         }
 
         long last = response.Events[^1].Kv.ModRevision;
-        if (response.Header.Revision < last)
+        if (response.Header.Revision < (_due.Count > 0 ? last - 1 : last))
             return $"the header names revision {response.Header.Revision}, an event {last}";
         if (response.Fragment)
         {
@@ -151,11 +151,12 @@ internal sealed class WatchChecker
         return given.PrevKv.Equals(expected) ? null : $"the previous pair is {expected}, but here is {given}";
     }
 
-    private string? CheckProgress(WatchResponse response)
+    /// <summary>Clients go on after the revision of any header, so no event up to that may still be due.</summary>
+    private string? CheckHeader(WatchResponse response)
     {
-        if (_inFragments)
-            return "a progress notice between two fragments";
-        return FindNext(response.Header.Revision) ? $"a progress notice of revision {response.Header.Revision} ahead of {_due[0]}" : null;
+        long named = response.Header.Revision;
+        bool isAhead = _due.Count > 0 ? _due[0].Kv.ModRevision <= named : FindNext(Math.Min(named, _model.Revision));
+        return isAhead ? $"a header of revision {named} ahead of {_due[0]}" : null;
     }
 
     private string? CheckEnd(WatchResponse response)

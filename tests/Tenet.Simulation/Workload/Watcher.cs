@@ -9,8 +9,8 @@ using Tenet.Simulation.Worlds;
 namespace Tenet.Simulation.Workload;
 
 /// <summary>
-/// A client that watches: one watcher on one stream at a time. When the stream breaks it goes on at another member from the revision after the
-/// last that it saw; when that is compacted, from the first that is left.
+/// A client that watches: one watcher on one stream at a time. When the stream breaks it goes on at another member after the revision of the
+/// last header; when that is compacted, from the first that is left.
 /// </summary>
 internal sealed class Watcher(World world, ClientPort port, SeededRandom random, int number, bool isBulk)
 {
@@ -128,12 +128,7 @@ internal sealed class Watcher(World world, ClientPort port, SeededRandom random,
             return;
         }
 
-        if (response.Created && _next == 0)
-            _next = response.Header.Revision + 1;
-        foreach (var change in response.Events)
-            _next = response.Fragment ? _next : Math.Max(_next, change.Kv.ModRevision + 1);
-        if (response.Events.Count == 0 && !response.Created)
-            _next = Math.Max(_next, response.Header.Revision + 1);
+        _next = Math.Max(_next, response.Header.Revision + 1);
     }
 
     private void OnEnded(int opened, EtcdError? error)

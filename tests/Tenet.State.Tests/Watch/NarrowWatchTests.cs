@@ -31,7 +31,7 @@ public sealed class NarrowWatchTests : IDisposable
 
         List<WatchResponse> replies = Watch(end, out int passes, catchUpBytes: 200);
         Assert.Equal(1, passes);
-        Assert.Equal(["2", "9999 10000", "10001"], replies.Select(static reply => string.Join(' ', reply.Events.Select(static change => change.Kv.ModRevision))));
+        Assert.Equal(["2 9999 10000 10001"], replies.Select(static reply => string.Join(' ', reply.Events.Select(static change => change.Kv.ModRevision))));
 
         ChangeScan scan = new(new ChangesRequest { Key = Bytes("a"), RangeEnd = Bytes(end) }, isVisible: null);
         scan.SkipTo(1);
@@ -52,7 +52,7 @@ public sealed class NarrowWatchTests : IDisposable
     }
 
     [Fact]
-    public void Scattered_events_take_several_passes_and_a_large_revision_stays_one_response()
+    public void Scattered_events_take_one_pass_and_a_large_revision_has_a_response_of_its_own()
     {
         for (int i = 0; i < 40; i++)
         {
@@ -60,12 +60,12 @@ public sealed class NarrowWatchTests : IDisposable
             PutOthers(999);
         }
 
-        Assert.Equal(40, Watch("b", out int passes).Count);
-        Assert.Equal(2, passes);
+        Assert.Equal(40, Assert.Single(Watch("b", out int passes)).Events.Count);
+        Assert.Equal(1, passes);
         PutTogether(MvccWrite.PartEvents + 1);
         PutOthers(40_000);
         Assert.True(_store.Store.ReadHistory(39_003, long.MaxValue, Narrow).Response!.IsLarge);
-        Assert.Equal([.. Enumerable.Repeat(1, 40), MvccWrite.PartEvents + 1], Watch("b", out _).Select(static reply => reply.Events.Count));
+        Assert.Equal([40, MvccWrite.PartEvents + 1], Watch("b", out _).Select(static reply => reply.Events.Count));
     }
 
     [Fact]

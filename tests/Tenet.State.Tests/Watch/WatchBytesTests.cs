@@ -36,12 +36,13 @@ public sealed class WatchBytesTests
         stream.Handle(Parse("1a00"));
         Assert.Equal("0a1a" + Identity + "18072002" + "10ffffffffffffffffff01", TakeHex(stream));
 
+        // This watcher gets nothing, so its headers have revision 1 where etcd's have 7.
         stream.Handle(Parse("0a09" + "0a03666f6f" + "1801" + "3807"));
-        Assert.Equal("0a1a" + Identity + "18072002" + "10071801", TakeHex(stream));
+        Assert.Equal("0a1a" + Identity + "18012002" + "10071801", TakeHex(stream));
         fixture.RunLoop();
         Assert.Equal("0a18" + Identity + "2002" + "100720012803", TakeHex(stream));
         stream.Handle(Parse("12020807"));
-        Assert.Equal("0a1a" + Identity + "18072002" + "10072001", TakeHex(stream));
+        Assert.Equal("0a1a" + Identity + "18012002" + "10072001", TakeHex(stream));
     }
 
     [Theory]

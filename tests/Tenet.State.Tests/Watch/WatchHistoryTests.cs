@@ -319,6 +319,7 @@ public sealed class WatchHistoryTests
             {
                 Assert.False(response.Canceled);
                 _watchers[response.WatchId] = _unanswered.Dequeue();
+                Assert.True(response.Header.Revision < Math.Max(2, _watchers[response.WatchId].Start));
                 _created.Add(response.WatchId);
             }
             else if (response.WatchId == -1)

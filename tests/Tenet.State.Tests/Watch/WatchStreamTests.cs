@@ -124,16 +124,37 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_response_from_history_spans_at_most_a_thousand_revisions()
+    public void Each_header_names_the_revision_up_to_which_the_watcher_has_everything()
     {
-        WatchFixture fixture = new();
-        for (int i = 0; i < 2500; i++)
+        WatchFixture fixture = new(static options => options with { CatchUpBytes = 1 });
+        for (int i = 0; i < 5; i++)
             fixture.Put("k", $"{i}");
         using WatchStream stream = fixture.Open();
-        stream.Handle(Create("k", start: 2));
+        stream.Handle(Create("k", start: 3));
+        stream.Handle(Create("k", "a", start: 3));
+        fixture.Hub.RunCatchUp();
+        fixture.Hub.RunCatchUp();
+        stream.Handle(Cancel(0));
+        Assert.Equal(
+            ["created 2", "canceled 2", "3 3", "4 4", "canceled 4"],
+            TakeAll(stream).Select(static reply => $"{(reply.Canceled ? "canceled" : reply.Created ? "created" : reply.Events.Single().Kv.ModRevision)} {reply.Header.Revision}"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_long_response_from_history_ends_between_revisions_and_previous_values_count(bool fragment)
+    {
+        WatchFixture fixture = new(static options => options with { FragmentBytes = 50_000 });
+        for (int i = 0; i < 6; i++)
+            fixture.Put($"k{i}", new string('v', 20_000));
+        for (int i = 0; i < 6; i++)
+            fixture.Write(($"k{i}", null));
+        using WatchStream stream = fixture.Open();
+        stream.Handle(Create("k", "l", start: 8, previous: true, fragment: fragment));
+        TakeAll(stream);
         fixture.RunLoop();
-        List<WatchResponse> replies = TakeAll(stream);
-        Assert.Equal([0, 1000, 1000, 500], replies.Select(static reply => reply.Events.Count));
+        Assert.Equal([(2, 9L, false), (2, 11L, false), (2, 13L, false)], TakeAll(stream).Select(static reply => (reply.Events.Count, reply.Header.Revision, reply.Fragment)));
     }
 
     [Fact]
@@ -285,7 +306,7 @@ public sealed class WatchStreamTests
         Assert.All(pieces, static piece => Assert.True(piece.CalculateSize() < 1000));
         Assert.Equal(Enumerable.Range(0, 10).Select(static i => $"k{i}"), pieces.SelectMany(static piece => piece.Events).Select(static change => change.Kv.Key.ToStringUtf8()));
         Assert.Equal([true, true, true, false], pieces.Select(static piece => piece.Fragment));
-        Assert.All(pieces, piece => Assert.Equal(2, piece.Header.Revision));
+        Assert.Equal([1, 1, 1, 2], pieces.Select(static piece => piece.Header.Revision));
     }
 
     [Fact]

@@ -10,7 +10,6 @@ internal sealed class WatcherModel(ModelHistory history, WatchCreateRequest requ
 {
     private readonly List<Event> _received = [];
     private List<Event>? _pieces;
-    private long _piecesRevision;
     private long _headerRevision;
 
     public long Start { get; } = request.StartRevision == 0 ? createdAt + 1 : request.StartRevision;
@@ -29,13 +28,12 @@ internal sealed class WatcherModel(ModelHistory history, WatchCreateRequest requ
         if (response.Canceled)
         {
             Assert.Null(_pieces);
+            AssertComplete(Math.Max(LastRevision, response.Header.Revision));
             Ended = true;
             CompactedAt = response.CompactRevision;
             return;
         }
 
-        if (_pieces is not null)
-            Assert.Equal(_piecesRevision, response.Header.Revision);
         Assert.True(response.Header.Revision >= _headerRevision, "the header's revision went back");
         _headerRevision = response.Header.Revision;
         if (response.Events.Count == 0)
@@ -47,17 +45,19 @@ internal sealed class WatcherModel(ModelHistory history, WatchCreateRequest requ
 
         Assert.True(request.Fragment || !response.Fragment);
         _pieces ??= [];
-        _piecesRevision = response.Header.Revision;
         _pieces.AddRange(response.Events);
         if (response.Fragment)
+        {
+            Assert.Equal(response.Events[^1].Kv.ModRevision - 1, response.Header.Revision);
             return;
+        }
 
         // A revision's events are all in one response.
         Assert.True(_pieces[0].Kv.ModRevision > LastRevision, $"revision {_pieces[0].Kv.ModRevision} after {LastRevision}");
         Assert.True(_pieces[^1].Kv.ModRevision <= response.Header.Revision);
         _received.AddRange(_pieces);
         _pieces = null;
-        AssertComplete(LastRevision);
+        AssertComplete(response.Header.Revision);
     }
 
     /// <summary>Checks that everything up to a revision has been received, in order, once.</summary>

@@ -125,7 +125,7 @@ public sealed class WatchService
             refusal = await _hooks.Calls.RecordWatcherAsync(create, context, refusal);
         if (refusal is not null)
         {
-            stream.Refuse(OpenCalls.CancelReason(refusal));
+            stream.Refuse(create, OpenCalls.CancelReason(refusal));
             return;
         }
 
