@@ -167,7 +167,17 @@ public sealed class MaintenanceTests
         Assert.Empty(roomy.Member.Status.Alarms);
     }
 
-    /// <summary>Without an alarm, an entry that exceeds the quota is applied although it is refused. So it must not be proposed.</summary>
+    [Fact]
+    public void Of_writes_that_fill_the_quota_together_exactly_those_are_stored_that_were_not_refused()
+    {
+        using TestMember member = TestMember.Started(configure: static options => options with { QuotaBackendBytes = 500_000 });
+        Task<PutResponse>[] puts = [.. Enumerable.Range(0, 16).Select(i => member.Member.Kv.Put(TestMember.PutRequest($"k{i}", new string('x', 100_000)), member.Call).AsTask())];
+        member.RunUntil(() => puts.All(static put => put.IsCompleted));
+        Assert.Equal(puts.Select(static put => put.IsCompletedSuccessfully), Enumerable.Range(0, 16).Select(i => member.Get($"k{i}") is not null));
+        Assert.Equal([AlarmType.Nospace], member.Member.Status.Alarms);
+    }
+
+    /// <summary>Without an alarm, an entry that exceeds the quota is applied. So it must not be proposed.</summary>
     [Theory]
     [InlineData("put")]
     [InlineData("txn")]

@@ -14,8 +14,7 @@ namespace Tenet.State.Apply;
 
 /// <summary>
 /// Applies committed entries one after another on the apply thread (docs/spec/consensus.md, 3.4). The same entries produce the same state
-/// and the same results on every member. The only exception is the quota, which depends on the size of this member's file: it may change a
-/// result, but never the state.
+/// and the same results on every member. The quota depends on the size of this member's file, so it only asks for the alarm.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -267,9 +266,7 @@ public sealed class Applier
         // Checked before the write, because the cost is added to the size before it.
         bool withinQuota = _quota.Allows(CostOf(request));
         ApplyOutcome outcome = Dispatch(index, request, hasWaiter, now);
-        return withinQuota || outcome.Error is not null
-            ? outcome
-            : outcome with { Error = EtcdErrors.NoSpace, Effects = outcome.Effects | ApplyEffects.NoSpaceAlarmDue };
+        return withinQuota || outcome.Error is not null ? outcome : outcome with { Effects = outcome.Effects | ApplyEffects.NoSpaceAlarmDue };
     }
 
     private EtcdError? AlarmRefusal(InternalRaftRequest request)

@@ -35,7 +35,7 @@ public enum ApplyEffects
 
 /// <summary>The result of an entry's request: a response, an error, or neither if no client waits for it.</summary>
 /// <param name="Response">The response. Its header, if there is one, contains only the revision.</param>
-/// <param name="Error">The error. A write that exceeds the quota has both: it was executed, and the client gets the error.</param>
+/// <param name="Error">The refusal. The request has changed nothing then.</param>
 /// <param name="Effects">The required actions.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ApplyOutcome(IMessage? Response = null, EtcdError? Error = null, ApplyEffects Effects = ApplyEffects.None)

@@ -144,9 +144,9 @@ public sealed class LinearizabilityCheckerTests
         timedOut.Fail(EtcdErrors.Timeout, _history.Next());
         Assert.Equal(OperationOutcome.Unknown, timedOut.Outcome);
         Operation refused = Invoke(Put("b"));
-        refused.Fail(EtcdErrors.LeaseNotFound, _history.Next());
+        refused.Fail(EtcdErrors.NoSpace, _history.Next());
         Append(Put("b"));
-        AssertFound("nobody asked");
+        AssertFound("a refused write is in the store");
     }
 
     private static PutRequest Put(string value) => new() { Key = Key, Value = ByteString.CopyFromUtf8(value) };

@@ -17,7 +17,7 @@ namespace Tenet.Simulation.Checking;
 /// </para>
 /// <para>
 /// Operations with an unknown outcome may stand anywhere after their invocation or nowhere. A revision that no answered operation
-/// claims must be one of them, each of which is used once at most, or the end of a lease: a matching decides.
+/// claims must be one of them, each of which is used once at most, or the end of a lease: a matching decides. A refused operation explains nothing.
 /// </para>
 /// <para>Serializable reads may be old, but must be of a state that there was, and never go back on one member between two starts.</para>
 /// </remarks>
@@ -205,8 +205,11 @@ internal sealed class LinearizabilityChecker
                     candidates.Add(i);
             }
 
-            if (!matching.TryAdd(candidates))
-                return $"nobody asked for revision {revision}, or not that often, or only later: {Describe(_model.ChangesAt(revision))}";
+            if (matching.TryAdd(candidates))
+                continue;
+            if (_operations.FirstOrDefault(operation => operation.Outcome == OperationOutcome.Refused && MayChange(operation.Request) && Explains(operation, revision)) is { } refused)
+                return $"a refused write is in the store, at revision {revision}: {refused}";
+            return $"nobody asked for revision {revision}, or not that often, or only later: {Describe(_model.ChangesAt(revision))}";
         }
 
         return null;
@@ -234,7 +237,7 @@ internal sealed class LinearizabilityChecker
     {
         if (operation.Request is LeaseRevokeRequest revoke)
         {
-            bool isItsPlace = operation.Outcome == OperationOutcome.Unknown || Answers.Revision(operation.Response!) == revision;
+            bool isItsPlace = operation.Outcome != OperationOutcome.Answered || Answers.Revision(operation.Response!) == revision;
             return isItsPlace && EndsLease(revision, revoke.ID);
         }
 

@@ -143,12 +143,12 @@ public sealed class ApplierTests : IDisposable
     }
 
     [Fact]
-    public void A_write_over_the_quota_is_carried_out_refused_and_raises_the_alarm()
+    public void A_write_over_the_quota_gets_its_result_and_raises_the_alarm()
     {
         _state.Dispose();
         _state = new StateFixture(quotaBytes: 1);
         ApplyOutcome put = _state.Put("k", "v");
-        Assert.Equal((EtcdErrors.NoSpace, ApplyEffects.NoSpaceAlarmDue), (put.Error, put.Effects));
+        Assert.Equal((null, 2, ApplyEffects.NoSpaceAlarmDue), (put.Error, ((PutResponse)put.Response!).Header.Revision, put.Effects));
         Assert.Equal("v", _state.Get("k"));
         Assert.Equal(ApplyEffects.NoSpaceAlarmDue, _state.Grant(1, 10).Effects);
         Assert.Equal(ApplyEffects.NoSpaceAlarmDue, _state.Apply(Txn([Put("k", "w")], [])).Effects);

@@ -90,7 +90,6 @@ internal readonly record struct WriteOutcome(uint Fingerprint, long Revision = 0
 {
     public long RevisionBefore => HasChanged ? Revision - 1 : Revision;
 
-    /// <summary>A write beyond this member's quota has a response and an error. It was applied, and other members may not see that error.</summary>
     public static WriteOutcome Of(WriteNote write, in ApplyOutcome applied, long revisionBefore, long revision) => applied switch
     {
         { Response: LeaseGrantResponse grant } => new(write.Fingerprint, revision, Detail: new GrantedLease(grant.ID, grant.TTL)),
