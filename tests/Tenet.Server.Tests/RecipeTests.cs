@@ -72,6 +72,41 @@ public sealed class RecipeTests
         Assert.Equal((StatusCode.Unknown, "mutex: session is expired"), (refusal.Code, refusal.Message));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_candidate_whose_key_went_away_while_it_waited_is_not_told_that_it_leads(bool comesAgain)
+    {
+        using TestMember member = TestMember.Started();
+        Grant(member, 1, 2, 3);
+        member.Run(Campaign(member, 1, "a", member.Call));
+        Task<CampaignResponse> second = Waiting(member, Campaign(member, 2, "b", member.Call));
+        Task<CampaignResponse> third = Waiting(member, Campaign(member, 3, "c", member.Call));
+        member.Delete("l/2");
+        if (comesAgain)
+            member.Put("l/2", "b", lease: 2);
+        member.Delete("l/1");
+        Assert.Equal("l/3", member.Run(third).Leader.Key.ToStringUtf8());
+        Assert.Equal("election: not leader", Assert.Throws<RefusalException>(() => member.Run(second)).Error.Message);
+    }
+
+    [Fact]
+    public void A_call_does_not_get_a_lock_by_a_key_that_a_later_call_with_its_lease_has_queued()
+    {
+        using TestMember member = TestMember.Started();
+        Grant(member, 1, 2, 3);
+        member.Run(Lock(member, 1, member.Call));
+        Task<LockResponse> second = Waiting(member, Lock(member, 2, member.Call));
+        Task<LockResponse> third = Waiting(member, Lock(member, 3, member.Call));
+        Unlock(member, "l/2");
+        Task<LockResponse> again = Waiting(member, Lock(member, 2, member.Call));
+        Unlock(member, "l/1");
+        Assert.Equal("l/3", member.Run(third).Key.ToStringUtf8());
+        Assert.Equal("mutex: session is expired", Assert.Throws<RefusalException>(() => member.Run(second)).Error.Message);
+        Unlock(member, "l/3");
+        Assert.Equal("l/2", member.Run(again).Key.ToStringUtf8());
+    }
+
     [Fact]
     public void Lock_and_election_refusals_have_code_Unknown_and_their_original_text()
     {

@@ -132,7 +132,8 @@ public sealed class ElectionService
     {
         try
         {
-            await calls.WaitForOlderAsync(leader.Name, leader.Rev);
+            if (await calls.WaitForTurnAsync(leader.Name, leader.Key, leader.Rev) is null)
+                throw RecipeErrors.NotLeader.ToException();
         }
         catch when (context.Cancellation.IsCancellationRequested)
         {

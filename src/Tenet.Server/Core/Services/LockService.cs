@@ -70,11 +70,10 @@ public sealed class LockService
 
     private static async ValueTask<ResponseHeader> WaitAsync(RecipeCall calls, ByteString name, ByteString key, long revision)
     {
-        RangeResponse own;
+        ResponseHeader? header;
         try
         {
-            await calls.WaitForOlderAsync(name, revision);
-            own = await calls.RangeAsync(new RangeRequest { Key = key });
+            header = await calls.WaitForTurnAsync(name, key, revision);
         }
         catch
         {
@@ -83,7 +82,6 @@ public sealed class LockService
             throw;
         }
 
-        // The lease may have run out while the caller waited.
-        return own.Kvs.Count == 0 ? throw RecipeErrors.SessionExpired.ToException() : own.Header;
+        return header ?? throw RecipeErrors.SessionExpired.ToException();
     }
 }

@@ -97,7 +97,11 @@ internal sealed class RecipeCall(LocalMember member, Completions completions, Kv
     /// Waits until all contenders' keys that were created before a revision are deleted. Only the newest of them is watched at a time, so that a
     /// deletion wakes one caller and not all.
     /// </summary>
-    public async ValueTask WaitForOlderAsync(ByteString name, long createRevision)
+    /// <returns>
+    /// The header of a read in which the caller's key is the oldest. Null if that key has been deleted meanwhile, as by the end of its lease: another
+    /// contender may have the turn then.
+    /// </returns>
+    public async ValueTask<ResponseHeader?> WaitForTurnAsync(ByteString name, ByteString key, long createRevision)
     {
         ByteString prefix = Prefix(name);
         RangeRequest youngest = new()
@@ -109,13 +113,10 @@ internal sealed class RecipeCall(LocalMember member, Completions completions, Kv
             SortTarget = RangeRequest.Types.SortTarget.Create,
             MaxCreateRevision = createRevision - 1,
         };
-        while (true)
-        {
-            RangeResponse found = await RangeAsync(youngest);
-            if (found.Kvs.Count == 0)
-                return;
-            await WaitForDeletionAsync(found.Kvs[0].Key, found.Header.Revision);
-        }
+        while (await RangeAsync(youngest) is { Kvs: [var older] } found)
+            await WaitForDeletionAsync(older.Key, found.Header.Revision);
+        RangeResponse own = await RangeAsync(new RangeRequest { Key = key });
+        return own.Kvs is [var pair] && pair.CreateRevision == createRevision ? own.Header : null;
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ internal static class RecipeErrors
     /// <summary>The lease ended, or the key was deleted, while the call waited for the lock. Grant a new lease, keep it alive, and lock again.</summary>
     public static EtcdError SessionExpired { get; } = new(StatusCode.Unknown, "mutex: session is expired");
 
-    /// <summary>The leader key is gone, so the caller does not lead any more. Stop the leader's work, and campaign again.</summary>
+    /// <summary>The caller's key is gone, as after the end of its lease, so it does not lead. Stop any work of a leader, and campaign again.</summary>
     public static EtcdError NotLeader { get; } = new(StatusCode.Unknown, "election: not leader");
 
     /// <summary>The election has no candidate now. Use Observe to wait for a leader.</summary>
