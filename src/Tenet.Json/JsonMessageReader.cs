@@ -4,7 +4,7 @@ namespace Tenet.Json;
 
 /// <summary>
 /// From JSON to protobuf's wire format, by the rules of protojson that etcd's gateway has (docs/spec/api.md, 4.2): both spellings of names, numbers as
-/// numbers or strings, enums by name or number, unknown fields and unknown names of enums dropped, null for unset. It converts one value as its text
+/// numbers or strings, enums by name or number, unknown fields dropped, null for unset. It converts one value as its text
 /// arrives, so the text is never held, however long its escapes, blanks and unknown fields make it.
 /// </summary>
 internal sealed class JsonMessageReader(MessageShape root, WireBuffer output)
@@ -208,8 +208,11 @@ internal sealed class JsonMessageReader(MessageShape root, WireBuffer output)
             return !_tokens.Raw.IsCut && TryWriteWord(_tokens.Raw.Span, field);
         if (field.Type != FieldType.Enum)
             return field.Type != FieldType.Bool && !_characters.IsCut && TryWriteWord(_characters.Span, field);
-        if (field.EnumNumber(_characters.Span) is { } number)
-            output.WriteNumber(field.Number, (ulong)number);
+
+        // An unknown name would stand for the default, so that "NOT_EQUALS" would compare for equality.
+        if (field.EnumNumber(_characters.Span) is not { } number)
+            return false;
+        output.WriteNumber(field.Number, (ulong)number);
         return true;
     }
 

@@ -18,6 +18,7 @@ internal sealed record ErrorCatalogue(string Title, string Source)
     public static ErrorCatalogue[] All { get; } =
     [
         new("etcd's errors", "Tenet.Protocol/Errors/EtcdErrors.cs"),
+        new("Requests that only Tenet refuses", "Tenet.Protocol/Errors/ArgumentErrors.cs"),
         new("Memory and space", "Tenet.Protocol/Errors/LimitErrors.cs"),
         new("Writes with an ID", "Tenet.Protocol/Errors/OnceErrors.cs"),
         new("Other errors of a member", "Tenet.Server/Core/Errors/MemberErrors.cs"),

@@ -7,6 +7,21 @@ namespace Tenet.Server.Tests;
 
 public sealed class KeyValueTests
 {
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_negative_revision_is_the_present_in_a_transaction_too(bool writes)
+    {
+        using TestMember member = TestMember.Started();
+        PutResponse put = member.Put("k", "v");
+        member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = put.Header.Revision }, member.Call));
+        RequestOp read = new() { RequestRange = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Revision = -1 } };
+        TxnRequest request = new() { Success = { read } };
+        if (writes)
+            request.Success.Add([new RequestOp { RequestPut = TestMember.PutRequest("l", "v") }, new RequestOp { RequestTxn = new TxnRequest { Success = { read } } }]);
+        Assert.Equal("v", Assert.Single(member.Run(member.Member.Kv.Txn(request, member.Call)).Responses[0].ResponseRange.Kvs).Value.ToStringUtf8());
+    }
+
     [Fact]
     public void A_put_is_read_back_with_a_full_header()
     {

@@ -69,9 +69,9 @@ internal static class GetCommand
             MinModRevision = Math.Max(0, flags.MinModRevision.Value),
             MaxModRevision = Math.Max(0, flags.MaxModRevision.Value),
         };
-        // This is the default order, for which members need not read all keys before sorting.
-        if (request is { SortOrder: RangeRequest.Types.SortOrder.Ascend, SortTarget: RangeRequest.Types.SortTarget.Key })
-            request.SortOrder = RangeRequest.Types.SortOrder.None;
+        // Without an order, etcd applies the limit before it sorts. That is right and cheap only for the order of keys.
+        if (request.SortOrder != RangeRequest.Types.SortOrder.Descend)
+            request.SortOrder = request.SortTarget == RangeRequest.Types.SortTarget.Key ? RangeRequest.Types.SortOrder.None : RangeRequest.Types.SortOrder.Ascend;
         CheckRevisions("Create", flags.MinCreateRevision.Value, flags.MaxCreateRevision.Value);
         CheckRevisions("Mod", flags.MinModRevision.Value, flags.MaxModRevision.Value);
         return request;

@@ -37,8 +37,8 @@ internal static class PastRange
         int limit = request.Limit is > 0 and < int.MaxValue ? (int)request.Limit : int.MaxValue - 1;
         IEnumerable<long> positions = archived.PositionsOf(change => Passes(change.After!, request));
 
-        // As in etcd, the limit comes before the sorting unless an order or a filter is given.
-        if (request is { SortOrder: SortOrder.None, MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 })
+        // The spool is in the order of the keys, so only that order can stop early.
+        if (request is { SortTarget: SortTarget.Key, SortOrder: not SortOrder.Descend })
             positions = positions.Take(limit + 1);
         List<long> found = [.. positions];
         answer.Summary.More = found.Count > limit;

@@ -50,6 +50,7 @@ internal static class Reasons
         ("no space to record the deletion", Reason.NoSpace),
         ("larger than max", Reason.TooLarge),
         ("fit into the memory", Reason.TooLarge),
+        ("would hold up all writes", Reason.TooLarge),
         ("this proxy can hold", Reason.TooLarge),
     ];
 

@@ -22,9 +22,6 @@ internal static class RequestFields
     /// <summary>A request that needs less is never refused. That includes any transaction of 128 operations without nesting.</summary>
     private const long RefusedMin = 512 << 10;
 
-    /// <summary>The parser refuses a message that is nested more deeply.</summary>
-    private const int DepthMax = 100;
-
     /// <summary>Checks that a request fits into memory.</summary>
     /// <param name="request">The encoded request.</param>
     /// <param name="call">Its call.</param>
@@ -35,7 +32,10 @@ internal static class RequestFields
         if (request.Length < LengthMin)
             return null;
         SequenceReader<byte> reader = new(request);
-        long bytes = FieldBytes * Count(ref reader, request.Length, Known<T>.Nesting, depth: 0);
+        long fields = 0;
+        if (!TryCount(ref reader, request.Length, Known<T>.Nesting, depth: 0, ref fields))
+            return ArgumentErrors.NestedTooDeeply;
+        long bytes = FieldBytes * fields;
         if (bytes > RefusedMin && bytes > call.Budget.ReservationMax)
             return LimitErrors.TooManyFields;
         if (bytes > RefusedMin && !call.Budget.HasFree(call.Caller, bytes))
@@ -54,21 +54,23 @@ internal static class RequestFields
     }
 
     /// <summary>Counts the fields up to an offset. It stops at damage, where the parser stops too.</summary>
-    private static long Count(ref SequenceReader<byte> reader, long end, Nesting nesting, int depth)
+    /// <returns>False if messages are nested more deeply than the parser takes them.</returns>
+    private static bool TryCount(ref SequenceReader<byte> reader, long end, Nesting nesting, int depth, ref long fields)
     {
-        long fields = 0;
-        for (; reader.Consumed < end && depth <= DepthMax; fields++)
+        if (depth > MessageParsing.NestingMax)
+            return false;
+        for (; reader.Consumed < end; fields++)
         {
             // Tags have 32 bits, and the parser drops further ones.
             ulong tag = (uint)ReadVarint(ref reader);
             long length = Math.Min(ReadLength(ref reader, wireType: tag % 8), reader.Remaining);
             long next = reader.Consumed + length;
-            if (tag % 8 == 2 && nesting.Inside(tag / 8) is { } inner)
-                fields += Count(ref reader, next, inner, depth + 1);
+            if (tag % 8 == 2 && nesting.Inside(tag / 8) is { } inner && !TryCount(ref reader, next, inner, depth + 1, ref fields))
+                return false;
             reader.Advance(Math.Max(0, next - reader.Consumed));
         }
 
-        return fields;
+        return true;
     }
 
     /// <returns>The bytes of the field that are left to skip. The start and the end of a group have none.</returns>

@@ -61,10 +61,7 @@ public readonly struct Access(AuthView view, Lessor leases, AuthIdentity who)
     /// Checks a put: writing the key; writing all other keys of the lease, because a user without that permission could not revoke the
     /// lease; and reading the previous value if it is requested.
     /// </summary>
-    public EtcdError? Check(PutRequest request) =>
-        view.CheckWrite(who, request.Key.Span, [])
-        ?? CheckWriteOfLease(request.Lease)
-        ?? (request.PrevKv ? view.CheckRead(who, request.Key.Span, []) : null);
+    public EtcdError? Check(PutRequest request) => Check(request, checksLease: true);
 
     /// <summary>Checks a deletion, and reading the deleted keys if they are requested.</summary>
     public EtcdError? Check(DeleteRangeRequest request) =>
@@ -76,13 +73,8 @@ public readonly struct Access(AuthView view, Lessor leases, AuthIdentity who)
     /// </summary>
     public EtcdError? Check(TxnRequest request)
     {
-        foreach (Compare compare in request.Compare)
-        {
-            if (view.CheckRead(who, compare.Key.Span, compare.RangeEnd.Span) is { } refusal)
-                return refusal;
-        }
-
-        return Check(request.Success) ?? Check(request.Failure);
+        HashSet<long>? checkedLeases = null;
+        return Check(request, ref checkedLeases);
     }
 
     /// <summary>Checks a request that changes or ends a lease: it needs permission to write all keys of the lease.</summary>
@@ -113,16 +105,33 @@ public readonly struct Access(AuthView view, Lessor leases, AuthIdentity who)
         return null;
     }
 
-    private EtcdError? Check(RepeatedField<RequestOp> operations)
+    private EtcdError? Check(PutRequest request, bool checksLease) =>
+        view.CheckWrite(who, request.Key.Span, [])
+        ?? (checksLease ? CheckWriteOfLease(request.Lease) : null)
+        ?? (request.PrevKv ? view.CheckRead(who, request.Key.Span, []) : null);
+
+    /// <summary>Each lease is checked once, because that visits all its keys, and thousands of puts may name it.</summary>
+    private EtcdError? Check(TxnRequest request, ref HashSet<long>? checkedLeases)
+    {
+        foreach (Compare compare in request.Compare)
+        {
+            if (view.CheckRead(who, compare.Key.Span, compare.RangeEnd.Span) is { } refusal)
+                return refusal;
+        }
+
+        return Check(request.Success, ref checkedLeases) ?? Check(request.Failure, ref checkedLeases);
+    }
+
+    private EtcdError? Check(RepeatedField<RequestOp> operations, ref HashSet<long>? checkedLeases)
     {
         foreach (RequestOp operation in operations)
         {
             EtcdError? refusal = operation.RequestCase switch
             {
                 RequestOp.RequestOneofCase.RequestRange => Check(operation.RequestRange),
-                RequestOp.RequestOneofCase.RequestPut => Check(operation.RequestPut),
+                RequestOp.RequestOneofCase.RequestPut => Check(operation.RequestPut, operation.RequestPut.Lease is not 0 and long lease && (checkedLeases ??= []).Add(lease)),
                 RequestOp.RequestOneofCase.RequestDeleteRange => Check(operation.RequestDeleteRange),
-                RequestOp.RequestOneofCase.RequestTxn => Check(operation.RequestTxn),
+                RequestOp.RequestOneofCase.RequestTxn => Check(operation.RequestTxn, ref checkedLeases),
                 _ => null,
             };
             if (refusal is not null)

@@ -1,6 +1,7 @@
 using Google.Protobuf.Collections;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using static Tenet.Protocol.Etcdserverpb.Compare.Types;
 
 namespace Tenet.State.Mvcc;
 
@@ -27,7 +28,7 @@ public static class KvValidation
     {
         if (Check(request) is { } error)
             return error;
-        if (!RangeReader.IsDefaultOrder(request))
+        if (!RangeReader.IsInKeyOrder(request))
             return EtcdErrors.RangeStreamSort;
         return RangeReader.HasFilters(request) ? EtcdErrors.RangeStreamFilters : null;
     }
@@ -52,8 +53,13 @@ public static class KvValidation
     /// <summary>True if all top-level operations of both branches are reads, so that nothing is replicated.</summary>
     public static bool IsReadOnly(TxnRequest request) => AllRanges(request.Success, serializable: false) && AllRanges(request.Failure, serializable: false);
 
-    /// <summary>True if the transaction is read-only and all its reads are serializable, so that no ReadIndex is needed.</summary>
-    public static bool IsSerializable(TxnRequest request) => AllRanges(request.Success, serializable: true) && AllRanges(request.Failure, serializable: true);
+    /// <summary>
+    /// True if the transaction needs no ReadIndex: it has only reads, and they ask to be serializable. A compare cannot ask for that. An empty
+    /// transaction reads nothing, and clients probe a member with it.
+    /// </summary>
+    public static bool IsSerializable(TxnRequest request) => request.Success.Count + request.Failure.Count == 0
+        ? request.Compare.Count == 0
+        : AllRanges(request.Success, serializable: true) && AllRanges(request.Failure, serializable: true);
 
     /// <summary>True if a read in it asks for a specific revision, which may be compacted or in the future.</summary>
     public static bool AsksForRevision(TxnRequest request) => AsksForRevision(request.Success) || AsksForRevision(request.Failure);
@@ -104,6 +110,16 @@ public static class KvValidation
         return true;
     }
 
+    /// <summary>Every member would let an unknown result hold, and would compare with zero in place of a value for another target.</summary>
+    private static EtcdError? Check(Compare compare) => compare switch
+    {
+        { Key.IsEmpty: true } => EtcdErrors.EmptyKey,
+        { Target: < CompareTarget.Version or > CompareTarget.Lease } or { Result: < CompareResult.Equal or > CompareResult.NotEqual } => ArgumentErrors.UnknownCompare,
+        { Version: not 0, Target: not CompareTarget.Version } or { CreateRevision: not 0, Target: not CompareTarget.Create } or { ModRevision: not 0, Target: not CompareTarget.Mod }
+            or { Value.IsEmpty: false, Target: not CompareTarget.Value } or { Lease: not 0, Target: not CompareTarget.Lease } => ArgumentErrors.CompareLacksTarget,
+        _ => null,
+    };
+
     private static EtcdError? CheckOperations(TxnRequest request, int budget)
     {
         int widest = Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count));
@@ -111,8 +127,8 @@ public static class KvValidation
             return EtcdErrors.TooManyOps;
         foreach (Compare compare in request.Compare)
         {
-            if (compare.Key.IsEmpty)
-                return EtcdErrors.EmptyKey;
+            if (Check(compare) is { } error)
+                return error;
         }
 
         return CheckBranch(request.Success, budget - widest) ?? CheckBranch(request.Failure, budget - widest);

@@ -1,28 +1,10 @@
-using Google.Protobuf.Collections;
-using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>Estimates the cost of reads.</content>
+/// <content>Counts and sizes from which the cost of a request is estimated.</content>
 public sealed partial class MvccStore
 {
-    /// <summary>Estimates from the index how many keys a read has to visit. Any thread.</summary>
-    public long KeysToVisit(RangeRequest request)
-    {
-        if (request.RangeEnd.IsEmpty)
-            return 1;
-        long limit = RangeReader.LimitOf(request);
-        // Fast path: a page with a small limit.
-        if (limit is > 0 and < SliceKeys)
-            return limit;
-        long keys = CountLive(KeyRange.Of(request.Key.Span, request.RangeEnd.Span));
-        return limit > 0 ? Math.Min(limit, keys) : keys;
-    }
-
-    /// <summary>Estimates the same for a read-only transaction: the larger of its two branches.</summary>
-    public long KeysToVisit(TxnRequest request) => Math.Max(KeysToVisit(request.Success), KeysToVisit(request.Failure));
-
     /// <summary>The length of all keys in the index.</summary>
     internal long IndexKeyBytes => Volatile.Read(ref _index).KeyBytes;
 
@@ -39,6 +21,9 @@ public sealed partial class MvccStore
             _indexLock.ExitReadLock();
         }
     }
+
+    /// <summary>The same for a range as a request names it.</summary>
+    internal int CountLive(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => CountLive(KeyRange.Of(key, rangeEnd));
 
     /// <summary>Estimates the average length of the keys in a range, from its first keys and from the whole index. Any thread.</summary>
     internal long AverageKeyLength(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
@@ -64,21 +49,5 @@ public sealed partial class MvccStore
         FindNow(key, revision: 0, out FoundKey found);
         using Backends.BackendRead? read = found.Read;
         return read is null ? 0 : read.Records.SizeOf(found.Version.Modified);
-    }
-
-    private long KeysToVisit(RepeatedField<RequestOp> operations)
-    {
-        long keys = 0;
-        foreach (RequestOp operation in operations)
-        {
-            keys += operation.RequestCase switch
-            {
-                RequestOp.RequestOneofCase.RequestRange => KeysToVisit(operation.RequestRange),
-                RequestOp.RequestOneofCase.RequestTxn => KeysToVisit(operation.RequestTxn),
-                _ => 0,
-            };
-        }
-
-        return keys;
     }
 }

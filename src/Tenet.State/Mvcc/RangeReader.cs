@@ -9,22 +9,9 @@ namespace Tenet.State.Mvcc;
 /// <summary>Begins range requests (docs/spec/api.md, 2.2, Range). One small key is read at once; everything else becomes a <see cref="PendingAnswer"/>.</summary>
 internal sealed class RangeReader(MvccStore store)
 {
-    public static bool IsDefaultOrder(RangeRequest request) => request.SortOrder == SortOrder.None || IsInKeyOrder(request);
-
     public static bool IsInKeyOrder(RangeRequest request) => request.SortTarget == SortTarget.Key && request.SortOrder != SortOrder.Descend;
 
     public static bool HasFilters(RangeRequest request) => RevisionFilter.Of(request) != default;
-
-    /// <summary>
-    /// The number of keys after which the search stops; 0 for none. It stops only if the first keys found are the ones to return; one extra key is read
-    /// to set "more". With order NONE it stops even if there is another sort target, as in etcd.
-    /// </summary>
-    public static long LimitOf(RangeRequest request)
-    {
-        if (request.Limit <= 0 || !(request.SortTarget == SortTarget.Key || (IsDefaultOrder(request) && !HasFilters(request))))
-            return 0;
-        return request.Limit == long.MaxValue ? request.Limit : request.Limit + 1;
-    }
 
     /// <summary>Adds a stored record as the request wants it.</summary>
     public static void AddRecord(RecordSink sink, RangeRequest request, ReadOnlySpan<byte> record)

@@ -190,14 +190,13 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
 
     private IEnumerable<ReadStep> Sorted(PinnedView? view, RecordSink sink)
     {
-        long searched = RangeReader.LimitOf(request) is > 0 and long limit ? Math.Min(limit, Total) : Total;
-        KeySorter sorter = new(store, request, searched);
+        KeySorter sorter = new(store, request, Total);
         yield return new ReadStep(0, Memory: sorter.Bytes);
-        for (byte[]? start = request.Key.ToByteArray(); start is not null && sorter.Seen < searched;)
+        for (byte[]? start = request.Key.ToByteArray(); start is not null && sorter.Seen < Total;)
         {
             while (sorter.IsFull)
                 yield return sorter.SortSome(view);
-            using RangeFindings findings = FindSlice(view, start, Math.Min(sorter.SliceKeys, searched - sorter.Seen), withDetails: true);
+            using RangeFindings findings = FindSlice(view, start, Math.Min(sorter.SliceKeys, Total - sorter.Seen), withDetails: true);
             start = findings.Next;
             yield return sorter.Add(view, findings);
         }

@@ -149,7 +149,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
         return null;
     }
 
-    // Unlike a range on its own, one with a negative revision is compared with the compact revision.
+    // Members must agree, so a negative revision is compared with the compact revision, as in etcd. Only etcd proposes such a range.
     private EtcdError? CheckRange(RangeRequest range)
     {
         if (range.Revision == 0)

@@ -1,3 +1,4 @@
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Interop.Tests.Comparison;
@@ -30,6 +31,9 @@ internal static class AcceptedDifferences
 
         return exchange.Method switch
         {
+            "Watch/Watch" when WatchHeaders.AreOnlyDifference(exchange.StartRevision, etcd, tenet) => WatchHeaders.Reason,
+            "KV/Txn" when tenet == $"3 {ArgumentErrors.UnknownCompare.Message}" && ((TxnRequest)exchange.Requests(new Learned())[0]).Compare.Any(IsUnknown) =>
+                "etcd lets a compare hold that it does not understand",
             _ when !IsUpTo(exchange.Method == "Auth/AuthStatus" ? "3.6" : "3.5") => null,
             "KV/Range" when tenet == "3 etcdserver: invalid sort option" && !Enum.IsDefined(((RangeRequest)exchange.Requests(new Learned())[0]).SortOrder) =>
                 "3.7 refuses an unknown sort order, whoever asks; 3.5 takes it for ascending",
@@ -46,6 +50,8 @@ internal static class AcceptedDifferences
 
         bool IsUpTo(string release) => string.CompareOrdinal(reference.EtcdRelease, release) <= 0;
     }
+
+    private static bool IsUnknown(Compare compare) => !Enum.IsDefined(compare.Target) || !Enum.IsDefined(compare.Result);
 
     /// <summary>True for one message with this field, and the status OK.</summary>
     private static bool IsAnswerWith(string answer, string field) => answer.Split('\n') is [string message, "0 "] && message.Contains(field, StringComparison.Ordinal);

@@ -36,6 +36,21 @@ public sealed class AcceptedDifferencesTests
         row => row.Covers(new GatewayRequest(path, "{}"), new GatewayAnswer(etcdStatus, "", etcd, null), new GatewayAnswer(tenetStatus, "", tenet, null)));
 
     [Theory]
+    [InlineData(4, 9, 7, true)]
+    [InlineData(5, 9, 7, false)]
+    [InlineData(4, 8, 7, false)]
+    [InlineData(4, 9, 6, false)]
+    public void Of_the_headers_of_a_watch(int created, int header, int change, bool isAccepted)
+    {
+        Assert.Equal(isAccepted, WatchHeaders.AreOnlyDifference(start: 5, Stream(9, 9, 7), Stream(created, header, change)));
+
+        static string Stream(int created, int header, int change) => $$$"""
+            {"header":{"revision":"{{{created}}}"},"created":true}
+            {"header":{"revision":"{{{header}}}"},"events":[{"kv":{"modRevision":"{{{change}}}"}}]}
+            """;
+    }
+
+    [Theory]
     [InlineData("13 the snapshot is damaged")]
     [InlineData(OpenCall.GoesOn)]
     public void Of_the_end_of_a_snapshot(string tenet) => Assert.Null(AcceptedEnds.Reason("orderly stop: Maintenance/Snapshot", "0 ", tenet));

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Interop.Tests.Comparison;
 
@@ -17,6 +18,9 @@ internal sealed record Exchange(string User, string Method, Func<Learned, IMessa
         "Health" => $"/grpc.health.v1.{Method}",
         _ => $"/etcdserverpb.{Method}",
     };
+
+    /// <summary>That of the first watcher; 0 for any other call.</summary>
+    public long StartRevision => Requests(new Learned()) is [WatchRequest { CreateRequest: { } create }, ..] ? create.StartRevision : 0;
 }
 
 /// <summary>What a server gave out that later calls of the script send back.</summary>

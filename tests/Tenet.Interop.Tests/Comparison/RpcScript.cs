@@ -112,7 +112,11 @@ internal static class RpcScript
         foreach (SortTarget target in Enum.GetValues<SortTarget>())
         {
             foreach (SortOrder order in Enum.GetValues<SortOrder>().Append((SortOrder)9).Append((SortOrder)(-1)))
-                yield return Call(user, "KV/Range", new RangeRequest { Key = B("c/"), RangeEnd = B("c0"), SortTarget = target, SortOrder = order, Limit = 2 });
+            {
+                // Without an order, etcd applies a limit before it sorts.
+                int limit = order == SortOrder.None && target != SortTarget.Key ? 0 : 2;
+                yield return Call(user, "KV/Range", new RangeRequest { Key = B("c/"), RangeEnd = B("c0"), SortTarget = target, SortOrder = order, Limit = limit });
+            }
         }
 
         yield return Call(user, "KV/Range", new RangeRequest { Key = B("a"), RangeEnd = B("d"), CountOnly = true });

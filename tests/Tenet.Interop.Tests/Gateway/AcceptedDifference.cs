@@ -1,9 +1,13 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Tenet.Interop.Tests.Comparison;
+
 namespace Tenet.Interop.Tests.Gateway;
 
 /// <summary>A way in which Tenet answers otherwise than etcd 3.5.30, on purpose.</summary>
 /// <param name="Reason">Why.</param>
 /// <param name="Covers">Whether a pair of answers (etcd's, then Tenet's) is of this kind.</param>
-internal sealed record AcceptedDifference(string Reason, Func<GatewayRequest, GatewayAnswer, GatewayAnswer, bool> Covers)
+internal sealed partial record AcceptedDifference(string Reason, Func<GatewayRequest, GatewayAnswer, GatewayAnswer, bool> Covers)
 {
     public static IReadOnlyList<AcceptedDifference> All { get; } =
     [
@@ -16,6 +20,13 @@ internal sealed record AcceptedDifference(string Reason, Func<GatewayRequest, Ga
         new(
             "etcd refuses unknown sort orders and targets since 3.6",
             (request, etcd, tenet) => request.Body.Contains("sort", StringComparison.Ordinal) && etcd.Status == 200 && Says(tenet, "etcdserver: invalid sort option")),
+        new(
+            "an unknown name of an enum is refused; this etcd takes the default",
+            (_, etcd, tenet) => tenet.Status == 400 && UnknownName().IsMatch(tenet.Body) && !UnknownName().IsMatch(etcd.Body)),
+        new(
+            WatchHeaders.Reason,
+            (request, etcd, tenet) => request.Path == "/v3/watch" && (etcd.Status, etcd.Headers) == (tenet.Status, tenet.Headers) && Start().Match(request.Body) is { Success: true } start
+                && WatchHeaders.AreOnlyDifference(long.Parse(start.Groups[1].ValueSpan, CultureInfo.InvariantCulture), etcd.Body, tenet.Body)),
         new(
             "etcd proposes new URLs without a look at them, at which other members panic; here they are looked at first",
             (request, etcd, tenet) => request.Path == "/v3/cluster/member/update" && Says(etcd, "member not found") && Says(tenet, "given member URLs are invalid")),
@@ -39,6 +50,12 @@ internal sealed record AcceptedDifference(string Reason, Func<GatewayRequest, Ga
             (_, etcd, tenet) => etcd.Body.Replace("stream terminated by RST_STREAM with error code: CANCEL", "context deadline exceeded", StringComparison.Ordinal) == tenet.Body
                 && etcd.Headers == tenet.Headers && tenet.Body.Contains("\"code\":4", StringComparison.Ordinal)),
     ];
+
+    [GeneratedRegex("invalid value for enum field [a-zA-Z]+: \\\\\"")]
+    private static partial Regex UnknownName();
+
+    [GeneratedRegex("\"start_revision\":\"([0-9]+)")]
+    private static partial Regex Start();
 
     private static bool Says(GatewayAnswer answer, string text) => answer.Body.Contains(text, StringComparison.Ordinal);
 

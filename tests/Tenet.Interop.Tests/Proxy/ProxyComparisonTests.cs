@@ -81,7 +81,7 @@ public sealed class ProxyComparisonTests(ITestOutputHelper output)
                 asServer++;
             else if (ours[i] == etcds[i])
                 asEtcdsProxy++;
-            else if (ProxyDifferences.Reason(script[i], ours[i]) is not null)
+            else if (ProxyDifferences.Reason(script[i], ours[i]) is not null || WatchHeaders.AreOnlyDifference(script[i].StartRevision, direct[i], ours[i]))
                 accepted++;
             else
                 differences.AppendLine($"=== {i} {script[i].User} {script[i].Method}\n--- server\n{direct[i]}\n--- etcd's proxy\n{etcds[i]}\n--- Tenet's proxy\n{ours[i]}");

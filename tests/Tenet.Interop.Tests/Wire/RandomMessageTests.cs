@@ -4,7 +4,9 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Processes;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.State.Mvcc;
 using Tenet.TestSupport.Mutation;
 using Xunit.Abstractions;
 
@@ -51,6 +53,8 @@ public sealed partial class RandomMessageTests(ITestOutputHelper output)
                 if (call == "Lease/LeaseGrant")
                     message = [.. message, 0x08, 0x90, 0x1c, 0x10, (byte)random.Next(1, 9)];
                 done++;
+                if (Record.Exception(() => method.InputType.Parser.ParseFrom(message)) is null && IsMisreadByEtcd(method.InputType.Parser.ParseFrom(message)))
+                    continue;
                 string[] answers = await Task.WhenAll(AskAsync(etcd, method, message), AskAsync(subject, method, message));
                 string what = $"{done} {call} {Convert.ToHexStringLower(message)}";
                 Assert.False(answers[1] == Ended, $"{what}: {subject.Log[^Math.Min(subject.Log.Length, 3_000)..]}");
@@ -96,6 +100,16 @@ public sealed partial class RandomMessageTests(ITestOutputHelper output)
             _ => null,
         };
     }
+
+    /// <summary>What etcd answers wrongly, and Tenet does not (docs/compatibility.md). It is not sent, because only one of the two might write.</summary>
+    private static bool IsMisreadByEtcd(IMessage? request) => request switch
+    {
+        RangeRequest range => range is { Limit: > 0, SortOrder: RangeRequest.Types.SortOrder.None, SortTarget: not RangeRequest.Types.SortTarget.Key },
+        TxnRequest txn => txn.Compare.Any(static compare => KvValidation.Check(new TxnRequest { Compare = { compare } }, 1) is { } refusal && refusal != EtcdErrors.EmptyKey)
+            || txn.Success.Concat(txn.Failure).Any(static operation =>
+                operation.RequestRange is { Revision: < 0 } || IsMisreadByEtcd(operation.RequestRange) || IsMisreadByEtcd(operation.RequestTxn)),
+        _ => false,
+    };
 
     private static bool HasUnknownSort(IMessage? request) => request switch
     {

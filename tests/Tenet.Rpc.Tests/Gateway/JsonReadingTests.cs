@@ -91,9 +91,12 @@ public class JsonReadingTests
     [InlineData("\"DESCEND\"", 2)]
     [InlineData("2", 2)]
     [InlineData("99", 99)]
-    [InlineData("\"descend\"", 0)]
     public void Enums_by_name_or_number(string text, int expected) =>
         Assert.Equal(expected, (int)GatewayJson.Read<RangeRequest>($"{{\"sort_order\":{text}}}")!.SortOrder);
+
+    [Fact]
+    public void An_unknown_name_is_not_taken_for_the_default_of_its_enum() =>
+        Assert.Equal("proto: (line 1:11): invalid value for enum field result: \"NOT_EQUALS\"", GatewayJson.Refusal<Compare>("""{"result":"NOT_EQUALS"}"""));
 
     [Fact]
     public void Nested_messages_lists_and_oneofs()

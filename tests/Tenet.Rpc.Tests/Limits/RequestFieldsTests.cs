@@ -18,9 +18,21 @@ public sealed class RequestFieldsTests : ICallOwner
     private static readonly byte[] ManyFields = [.. Enumerable.Repeat<byte[]>([0xc0, 0x3e, 0], 10_000).SelectMany(static field => field)];
 
     [Fact]
+    public void At_every_depth_a_request_is_examined_or_refused()
+    {
+        FieldDescriptor[] level = [TxnRequest.Descriptor.Fields[TxnRequest.SuccessFieldNumber], RequestOp.Descriptor.Fields[RequestOp.RequestTxnFieldNumber]];
+        foreach (int depth in new[] { 45, 50, 51, 55, 499, 500, 501, 600 })
+        {
+            byte[] request = ManyFieldsAt([.. Enumerable.Repeat(level, depth).SelectMany(static fields => fields)]);
+            EtcdError? refusal = RequestFields.Admit<TxnRequest>(new ReadOnlySequence<byte>(request), Call(), isKept: false);
+            Assert.Equal(depth <= 500 ? LimitErrors.TooManyFields : ArgumentErrors.NestedTooDeeply, refusal);
+        }
+    }
+
+    [Fact]
     public void Fields_count_in_every_nested_message_of_every_request_and_not_in_keys_or_values()
     {
-        CallAccount call = new UsageLedger(1 << 20, TimeSpan.FromSeconds(1), new RecordingLog()).Connect(remote: null, commonName: null, isTls: false, static () => { }).Open(this, null, 0);
+        CallAccount call = Call();
         MessageDescriptor[] requests = [.. Requests().Distinct()];
         Assert.Contains(TxnRequest.Descriptor, requests);
         Assert.Empty(
@@ -50,6 +62,9 @@ public sealed class RequestFieldsTests : ICallOwner
         where depth > 0 && field.FieldType is FieldType.Message or FieldType.String or FieldType.Bytes
         from rest in (field.FieldType == FieldType.Message ? Paths(field.MessageType, depth - 1) : []).Prepend([])
         select (FieldDescriptor[])[field, .. rest];
+
+    private CallAccount Call() =>
+        new UsageLedger(1 << 20, TimeSpan.FromSeconds(1), new RecordingLog()).Connect(remote: null, commonName: null, isTls: false, static () => { }).Open(this, null, 0);
 
     private static byte[] ManyFieldsAt(FieldDescriptor[] path)
     {

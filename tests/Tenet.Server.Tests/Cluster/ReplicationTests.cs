@@ -71,6 +71,35 @@ public sealed class ReplicationTests
         Assert.Equal("late", cluster.Get(old, "a"));
     }
 
+    [Theory]
+    [InlineData("compare")]
+    [InlineData("leases")]
+    public void A_member_that_is_cut_off_answers_only_when_it_has_caught_up(string read)
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest leader = cluster.Leader;
+        ClusterMemberUnderTest away = cluster.FollowerOf(leader);
+        cluster.Put(leader, "owner", "ann");
+        cluster.Settle();
+        cluster.Network.Connects = (from, to) => from != away.Id && to != away.Id;
+        cluster.Put(leader, "owner", "bob");
+        cluster.Run(leader.Running.Lease.LeaseGrant(new LeaseGrantRequest { TTL = 600 }, cluster.Call));
+
+        Task<bool> isStale = IsStaleAsync();
+        cluster.RunFor(TimeSpan.FromSeconds(0.5));
+        cluster.Network.Connects = static (_, _) => true;
+        Assert.False(cluster.Run(isStale));
+
+        async Task<bool> IsStaleAsync()
+        {
+            PutRequest old = TestMember.PutRequest("owner", "ann");
+            TxnRequest compare = new() { Compare = { new Compare { Key = old.Key, Target = Compare.Types.CompareTarget.Value, Value = old.Value } } };
+            return read == "compare"
+                ? (await away.Running.Kv.Txn(compare, cluster.Call)).Succeeded
+                : (await away.Running.Lease.LeaseLeases(new LeaseLeasesRequest(), cluster.Call)).Leases.Count == 0;
+        }
+    }
+
     [Fact]
     public void A_full_member_stops_the_writes_of_all_until_its_alarm_is_cleared()
     {

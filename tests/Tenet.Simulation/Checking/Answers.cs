@@ -35,6 +35,7 @@ internal static class Answers
     public static bool IsLocal(IMessage request) => request switch
     {
         RangeRequest range => range.Serializable,
+        TxnRequest { Success: [], Failure: [] } txn => txn.Compare.Count == 0,
         TxnRequest txn => txn.Success.Concat(txn.Failure).All(static operation => operation.RequestRange is { Serializable: true }),
         LeaseKeepAliveRequest or LeaseTimeToLiveRequest => true,
         _ => false,

@@ -93,18 +93,8 @@ internal sealed class ModelExecution
         RangeResponse response = new() { Count = pairs.Count };
         if (request.CountOnly)
             return response;
-        RangeRequest.Types.SortOrder order = request.SortOrder;
-        bool isKeyOrder = order == RangeRequest.Types.SortOrder.None
-            || (order == RangeRequest.Types.SortOrder.Ascend && request.SortTarget == RangeRequest.Types.SortTarget.Key);
-        bool isFiltered = (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
-        if (isKeyOrder && !isFiltered && request.Limit > 0 && pairs.Count > request.Limit + 1)
-            pairs.RemoveRange((int)request.Limit + 1, pairs.Count - (int)request.Limit - 1);
-        if (isFiltered)
-            pairs.RemoveAll(pair => !Passes(request, pair));
-        if (order == RangeRequest.Types.SortOrder.None && request.SortTarget != RangeRequest.Types.SortTarget.Key)
-            order = RangeRequest.Types.SortOrder.Ascend;
-        if (order != RangeRequest.Types.SortOrder.None)
-            pairs = Sorted(pairs, request.SortTarget, order == RangeRequest.Types.SortOrder.Descend);
+        pairs.RemoveAll(pair => !Passes(request, pair));
+        pairs = Sorted(pairs, request.SortTarget, request.SortOrder == RangeRequest.Types.SortOrder.Descend);
         if (request.Limit > 0 && pairs.Count > request.Limit)
         {
             pairs.RemoveRange((int)request.Limit, pairs.Count - (int)request.Limit);

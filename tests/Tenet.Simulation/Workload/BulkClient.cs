@@ -109,7 +109,7 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
         if (random.Chance(0.3))
         {
             range.SortTarget = random.Chance(0.5) ? RangeRequest.Types.SortTarget.Key : RangeRequest.Types.SortTarget.Value;
-            range.SortOrder = random.Chance(0.7) ? RangeRequest.Types.SortOrder.Descend : RangeRequest.Types.SortOrder.Ascend;
+            range.SortOrder = random.Chance(0.7) ? RangeRequest.Types.SortOrder.Descend : RangeRequest.Types.SortOrder.None;
         }
 
         if (random.Chance(0.1))

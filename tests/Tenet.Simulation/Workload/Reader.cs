@@ -16,11 +16,15 @@ internal sealed class Reader(World world, ClientPort port, SeededRandom random)
 
     public async Task RunAsync()
     {
-        while (!world.FaultMix.IsOver && !world.Load.IsStopping)
+        ByteString key = ByteString.CopyFromUtf8("k0");
+        for (int reads = 0; !world.FaultMix.IsOver && !world.Load.IsStopping; reads++)
         {
             await world.Delay(random.NextDouble() * TimeSpan.FromMilliseconds(100 * world.Plan.Thinning));
             _session.Target = world.PickForClient(random);
-            await _session.CallAsync<RangeResponse>(new RangeRequest { Key = ByteString.CopyFromUtf8("k0") });
+            if (reads % 4 < 3)
+                await _session.CallAsync<RangeResponse>(new RangeRequest { Key = key });
+            else
+                await _session.CallAsync<TxnResponse>(new TxnRequest { Compare = { new Compare { Key = key, Result = Compare.Types.CompareResult.Greater, Version = 1 } } });
         }
     }
 }

@@ -27,6 +27,7 @@ public class KvValidationTests
     {
         Assert.Equal(EtcdErrors.EmptyKey, KvValidation.CheckStream(new RangeRequest()));
         Assert.Equal(EtcdErrors.RangeStreamSort, KvValidation.CheckStream(new RangeRequest { Key = Key("a"), SortOrder = RangeRequest.Types.SortOrder.Descend, MinModRevision = 1 }));
+        Assert.Equal(EtcdErrors.RangeStreamSort, KvValidation.CheckStream(new RangeRequest { Key = Key("a"), SortTarget = RangeRequest.Types.SortTarget.Value }));
         Assert.Equal(EtcdErrors.RangeStreamFilters, KvValidation.CheckStream(new RangeRequest { Key = Key("a"), MinModRevision = 1 }));
         Assert.Null(KvValidation.CheckStream(new RangeRequest { Key = Key("a"), SortOrder = RangeRequest.Types.SortOrder.Ascend }));
     }
@@ -133,10 +134,29 @@ public class KvValidationTests
     }
 
     [Fact]
+    public void A_compare_that_would_test_something_else_than_it_says_is_refused()
+    {
+        Assert.Equal(ArgumentErrors.UnknownCompare, Check(new() { Result = (Compare.Types.CompareResult)4 }));
+        Assert.Equal(ArgumentErrors.UnknownCompare, Check(new() { Target = (Compare.Types.CompareTarget)5 }));
+        Compare[] values = [new() { Version = 7 }, new() { CreateRevision = 7 }, new() { ModRevision = 7 }, new() { Value = Key("v") }, new() { Lease = 7 }];
+        foreach (Compare.Types.CompareTarget target in Enum.GetValues<Compare.Types.CompareTarget>())
+        {
+            for (int i = 0; i < values.Length; i++)
+                Assert.Equal(i == (int)target ? null : ArgumentErrors.CompareLacksTarget, Check(new(values[i]) { Target = target }));
+
+            // Zero is what an unset field compares as.
+            Assert.Null(Check(new() { Target = target, CreateRevision = 0 }));
+        }
+
+        static EtcdError? Check(Compare compare) => KvValidation.Check(Txn(Nested(new TxnRequest { Compare = { new Compare(compare) { Key = Key("a") } } })), MaxOps);
+    }
+
+    [Fact]
     public void Read_only_and_serializable()
     {
         Assert.True(KvValidation.IsReadOnly(new TxnRequest()));
         Assert.True(KvValidation.IsSerializable(new TxnRequest()));
+        Assert.False(KvValidation.IsSerializable(new TxnRequest { Compare = { new Compare { Key = Key("a") } } }));
         Assert.True(KvValidation.IsReadOnly(Txn(Get("a"))));
         Assert.False(KvValidation.IsSerializable(Txn(Get("a"))));
         Assert.False(KvValidation.IsReadOnly(Txn(Nested(Txn(Get("a"))))));

@@ -52,18 +52,24 @@ public class RangeTests
     }
 
     [Fact]
-    public void Without_an_order_the_limit_cuts_before_another_target_is_sorted_by()
+    public void A_page_is_the_beginning_of_the_whole_answer_for_every_target_and_order()
     {
         using StoreFixture store = Example();
-        RangeRequest request = AllB(SortTarget.Mod, SortOrder.None);
-        request.Limit = 1;
-        Assert.Equal("b2", store.Keys(request));
-        request.SortOrder = SortOrder.Ascend;
-        Assert.Equal("b3", store.Keys(request));
-        Assert.True(store.Range(request).More);
-        request.SortOrder = SortOrder.None;
-        request.MinModRevision = 1;
-        Assert.Equal("b3", store.Keys(request));
+        foreach ((SortTarget target, SortOrder order) in Enum.GetValues<SortTarget>().SelectMany(static _ => Enum.GetValues<SortOrder>(), static (target, order) => (target, order)))
+        {
+            RangeResponse whole = store.Range(AllB(target, order));
+            for (int limit = 1; limit <= 4; limit++)
+            {
+                RangeRequest request = AllB(target, order);
+                request.Limit = limit;
+                TxnRequest inWrite = new() { Success = { new RequestOp { RequestRange = request }, new RequestOp { RequestDeleteRange = new() { Key = StoreFixture.Bytes("none") } } } };
+                foreach (RangeResponse page in new[] { store.Range(request), store.Kv.Execute(inWrite).Response!.Responses[0].ResponseRange })
+                {
+                    Assert.Equal(whole.Kvs.Take(limit), page.Kvs);
+                    Assert.Equal((limit < 4, 4), (page.More, page.Count));
+                }
+            }
+        }
     }
 
     [Theory]

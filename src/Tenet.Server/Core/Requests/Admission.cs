@@ -26,10 +26,11 @@ namespace Tenet.Server.Requests;
 /// checks gets the first error:
 /// </para>
 /// <list type="number">
-/// <item><b>Quota and arguments:</b> the methods named <c>Check</c> and <c>CheckAsync</c>. With upkeep the quota moves to step 4, where a write can wait.</item>
+/// <item><b>Quota and arguments:</b> the methods named <c>Check</c> and <c>CheckAsync</c>. With upkeep the quota moves to step 5, where a write can wait.</item>
 /// <item><b>Load:</b> <see cref="CheckLoad"/> refuses while applying lags. That bounds the entries in memory.</item>
 /// <item><b>Token and permissions:</b> <see cref="Authorization.AdmitAsync"/>. They are checked again when the entry is applied, because they may
 /// change meanwhile. They come before the next steps, whose refusals tell something about stored keys.</item>
+/// <item><b>Work:</b> <see cref="TxnWork"/> refuses a transaction that would keep the apply loop for long.</item>
 /// <item><b>Space:</b> <see cref="SpaceRule"/> compares the write's cost with what is left of quota, memory and disk. New data stops first. Deletions
 /// go on into a reserve, and what only frees is never refused: so there is always a way out. Far from all limits this is a few comparisons. Near one,
 /// <see cref="SpaceAdmission"/> reserves the cost until the write is applied, so that writes under way cannot overrun the limit together. A write that
@@ -39,7 +40,7 @@ namespace Tenet.Server.Requests;
 /// </list>
 /// <para>
 /// After that, <see cref="Proposals"/> refuses only if the member stops or its queue is full. Any later timeout leaves the outcome open. The member's
-/// own entries, such as lease expiries and alarms, skip steps 1 to 5. Membership changes have <see cref="ReconfigurationChecks"/>.
+/// own entries, such as lease expiries and alarms, skip steps 1 to 6. Membership changes have <see cref="ReconfigurationChecks"/>.
 /// </para>
 /// </remarks>
 internal sealed class Admission(LocalMember member, Quota quota, Proposals proposals)

@@ -9,6 +9,7 @@ using Tenet.Server.Messages;
 using Tenet.Server.Threads;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Requests;
 
@@ -20,6 +21,7 @@ internal sealed class MemberRequests
 {
     private readonly LocalMember _member;
     private readonly EngineState _state;
+    private readonly MvccStore _store;
     private readonly SpaceAdmission _space;
     private readonly FeatureHooks _hooks;
 
@@ -37,6 +39,7 @@ internal sealed class MemberRequests
     {
         _member = member;
         _state = state;
+        _store = data.Store;
         _hooks = hooks;
         Completions = environment.Completions;
         Ids = new RequestIdGenerator(member.MemberId, member.Clock.GetUtcNow());
@@ -128,6 +131,8 @@ internal sealed class MemberRequests
         AuthIdentity who = Access.IsOn ? await Access.AdmitAsync(request, context) : default;
 
         // After the permissions, because a refusal tells something about keys that the caller may not know.
+        if (request.Txn is { } txn && !TxnWork.IsSmall(txn))
+            await RequireBoundedWorkAsync(txn, context);
         IDisposable? reservation = _member.Options.ReadOnly ? null : await _space.AdmitAsync(request, context, who);
         try
         {
@@ -142,6 +147,14 @@ internal sealed class MemberRequests
             reservation?.Dispose();
             throw;
         }
+    }
+
+    private async ValueTask RequireBoundedWorkAsync(TxnRequest request, CallContext context)
+    {
+        TxnWork work = new(_store, request);
+        await Stepped.RunAsync(work.Measure(), context);
+        if (work.IsTooMuch)
+            throw ArgumentErrors.TooMuchWork.ToException();
     }
 
     private PendingRequest Submit(InternalRaftRequest request, CallContext? context, AuthIdentity who)

@@ -121,9 +121,12 @@ public sealed partial class KvService
     internal async ValueTask<Answer<TxnResponse>> AnswerAsync(TxnRequest request, CallContext context)
     {
         (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
+        bool asksForRevision = KvValidation.AsksForRevision(request);
+        if (asksForRevision)
+            request = TxnTree.WithoutNegativeRevisions(request);
         if (KvValidation.IsReadOnly(request))
             return await ReadOnlyTxnAsync(request, context);
-        if (KvValidation.AsksForRevision(request))
+        if (asksForRevision)
             await RequireRevisionsAsync(request, context);
 
         PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { Txn = request }, context);
@@ -176,7 +179,6 @@ public sealed partial class KvService
             return (T)result.Response!;
         }
 
-        result.Pending?.Dispose();
         _member.Metrics.ObserveRequest(kind, false, _member.Clock.GetElapsedTime(pending.StartedAt));
         throw refusal.ToException();
     }

@@ -104,9 +104,10 @@ public sealed class LeaseService
         return response;
     }
 
-    /// <summary>All leases, soonest expiry first.</summary>
+    /// <summary>All leases, soonest expiry first. The list is linearizable.</summary>
     public async ValueTask<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, CallContext context)
     {
+        await _requests.Reads.WaitAsync(context.Cancellation);
         IReadOnlyList<long> leases = await _requests.Stepped.BuildAsync(_lessor.Count, LeaseBytes, _lessor.Ids, context);
         AuthIdentity who = await AllowKeysAsync(leases, context);
         LeaseLeasesResponse response = new() { Header = _requests.Headers.New() };

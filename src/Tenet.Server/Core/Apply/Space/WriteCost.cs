@@ -47,7 +47,7 @@ internal readonly record struct WriteCost(long QuotaBytes, long DeletedKeys = 0,
     {
         if (request.RangeEnd.IsEmpty)
             return new(0, 1, TombstoneBytes + request.Key.Length);
-        long keys = store.KeysToVisit(new RangeRequest { Key = request.Key, RangeEnd = request.RangeEnd });
+        long keys = store.CountLive(request.Key.Span, request.RangeEnd.Span);
         return keys == 0 ? default : OfDeleting(keys, keys * store.AverageKeyLength(request.Key.Span, request.RangeEnd.Span));
     }
 
