@@ -209,7 +209,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         }
         catch (NoSpaceException)
         {
-            // The write that exceeds the quota can be applied and refused at once.
+            // etcd can apply the write that exceeds its quota, and refuse it all the same.
             _inDoubt = batch;
             await SortOutAsync(batch);
             throw;
