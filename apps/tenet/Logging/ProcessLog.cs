@@ -52,7 +52,7 @@ internal sealed class ProcessLog(LogLevel least, IReadOnlyList<LogOutput> output
 
     public Task FlushAsync() => Task.WhenAll(outputs.Select(static output => output.FlushAsync()));
 
-    /// <inheritdoc cref="SinkQueue{T}.Flush"/>
+    /// <inheritdoc cref="SinkQueue{T}.Flush(IReadOnlyList{SinkQueue{T}})"/>
     public void Flush() => LogOutput.Flush(outputs);
 
     public void Dispose()
