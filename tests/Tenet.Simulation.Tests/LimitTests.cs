@@ -1,3 +1,9 @@
+using Google.Protobuf;
+using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Simulation.Calls;
+using Tenet.Simulation.Checking;
 using Tenet.Simulation.Features;
 using Tenet.Simulation.Workload;
 using Tenet.Simulation.Worlds;
@@ -41,6 +47,27 @@ public sealed class LimitTests(ITestOutputHelper output)
         Assert.NotEqual(0, world.Features[FeatureEvent.DeletionsInParts]);
         Assert.NotEqual(0, world.Features[FeatureEvent.RefusedDeletions]);
         Assert.All(world.Checker!.Reference.Keys.Keys, key => Assert.Null(world.Checker.Reference.Keys.Find(key, world.HighestRevision)));
+    }
+
+    /// <summary>All of them pass the admission before the first is applied. Chance seldom brings that about.</summary>
+    [Fact]
+    public void Writes_that_cross_the_quota_together_leave_a_true_history()
+    {
+        SynchronizationContext.SetSynchronizationContext(null);
+        World world = new(Quiet(WorldPlan.DrawWithFeatures(1), Hoard.Keys, Feature.TightQuota));
+        world.FaultMix.End();
+        world.Begin();
+        Task[] writers = [.. Enumerable.Range(0, 16).Select(number => world.Load.Start(async () =>
+        {
+            Session session = new(world, world.Load.NewPort(Credentials.RootCertificate), new SeededRandom(1), TimeSpan.FromSeconds(10));
+            for (int i = 0; i < 100 && session.LastError is null; i++)
+                await session.CallAsync<PutResponse>(new PutRequest { Key = ByteString.CopyFromUtf8($"{Hoarder.Prefix}{number}/{i}"), Value = ByteString.CopyFrom(new byte[20_000]) });
+            Assert.Equal(EtcdErrors.NoSpace.Message, session.LastError?.Message);
+        }))];
+        Assert.True(world.RunUntil(world.Now + TimeSpan.TicksPerMinute, () => writers.All(static writer => writer.IsCompleted)));
+
+        Assert.All(writers, static writer => Assert.True(writer.IsCompletedSuccessfully));
+        Assert.Null(LinearizabilityChecker.Check(world.History.Operations, world.Checker!.Reference.Keys));
     }
 
     private static WorldPlan Quiet(WorldPlan plan, Hoard hoard, params Feature[] features) => plan.Plain() with

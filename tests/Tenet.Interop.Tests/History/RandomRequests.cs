@@ -96,8 +96,16 @@ internal sealed class RandomRequests(SeededRandom random)
         0 or 1 or 2 => new RequestOp { RequestPut = Put() },
         3 => new RequestOp { RequestDeleteRange = Delete() },
         7 => new RequestOp { RequestTxn = Txn(depth - 1) },
-        _ => new RequestOp { RequestRange = Range() },
+        _ => new RequestOp { RequestRange = RangeInTxn() },
     };
+
+    /// <summary>Here etcd takes a negative revision for a compacted one, and Tenet for the present.</summary>
+    private RangeRequest RangeInTxn()
+    {
+        RangeRequest range = Range();
+        range.Revision = Math.Max(0, range.Revision);
+        return range;
+    }
 
     private Compare Compare()
     {

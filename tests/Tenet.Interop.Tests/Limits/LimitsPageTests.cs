@@ -66,6 +66,7 @@ public sealed class LimitsPageTests
         ("Memory", "entries that are kept for slow followers", "LogTailTests.The_log_in_memory_is_bounded_in_entries_and_in_bytes"),
         ("Memory", "entries that are kept for slow followers", "SnapshotTests.A_follower_behind_the_log_gets_the_database_and_follows_from_there"),
         ("Memory", "an answer with gzip", "MemoryTests.An_answer_is_compressed_only_up_to_a_quarter_of_the_budget"),
+        ("The work of a transaction", "keys that a transaction may visit", "TransactionWorkTests.A_transaction_that_would_hold_up_all_writes_is_refused_before_it_is_proposed"),
         ("Slow readers", "time that a compaction waits for an answer", "MemoryTests.A_compaction_cuts_off_an_answer_that_is_not_read"),
         ("Slow readers", "growth of the database during a client's snapshot", "GrowthTests.A_snapshot_that_is_not_read_is_cut_off_before_the_quota_is_reached"),
 
