@@ -114,7 +114,21 @@ public sealed class BalancerErrorTests
     }
 
     [Theory]
-    [MemberData(nameof(SomeErrors))]
+    [InlineData("http 200")]
+    [InlineData("http 405")]
+    public async Task A_watch_and_a_wait_for_a_lock_end_at_a_web_server_that_is_no_member(string page)
+    {
+        await using FakeServer server = await FakeServer.StartAsync(context => FailAsync(context, page));
+        await using TenetClient client = new(server.Endpoint);
+        foreach (Task call in new Task[] { client.Watch.EventsAsync(KeyRange.Single("k")).FirstAsync().AsTask(), client.Locks.AcquireAsync("job") })
+            Assert.Contains("unexpected HTTP status", (await Assert.ThrowsAnyAsync<CallException>(() => call.WaitAsync(Eventually.Limit))).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("http 500")]
+    [InlineData("reset 11")]
+    [InlineData("reset 12")]
+    [InlineData("status 99")]
     public async Task A_wait_for_a_lock_goes_on_whichever_of_its_calls_fails(string error)
     {
         TaskCompletionSource watchesAgain = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -26,9 +26,9 @@ public sealed class FailureTextTests : IDisposable
 
     [Theory]
     [InlineData("http", "nobody", Dialling)]
-    [InlineData("http", "closes", Closed + "EOF; does the server want TLS \\(https://\\)\\?")]
-    [InlineData("http", "resets", "(connection error: .*connection reset by peer.*|" + Closed + "(EOF|connection reset by peer|broken pipe); does the server want TLS \\(https://\\)\\?)")]
-    [InlineData("http", "speaks TLS", Closed + "(EOF|connection reset by peer|broken pipe); does the server want TLS \\(https://\\)\\?")]
+    [InlineData("http", "closes", Closed + "EOF; does the server want TLS \\(https://\\), or is it not ready yet\\?")]
+    [InlineData("http", "resets", "(connection error: .*connection reset by peer.*|" + Closed + "(EOF|connection reset by peer|broken pipe); does the server want TLS \\(https://\\), or is it not ready yet\\?)")]
+    [InlineData("http", "speaks TLS", Closed + "(EOF|connection reset by peer|broken pipe); does the server want TLS \\(https://\\), or is it not ready yet\\?")]
     [InlineData("https", "nobody", Dialling)]
     [InlineData("https", "closes", Handshake + "(EOF|connection reset by peer)")]
     [InlineData("https", "is silent", Handshake + "context deadline exceeded")]

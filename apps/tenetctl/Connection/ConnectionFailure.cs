@@ -52,8 +52,8 @@ internal static class ConnectionFailure
     private static string Remedy(FaultKind kind) => kind switch
     {
         FaultKind.NoServer => "Check that the member runs, and that --endpoints or --context names its client URL",
-        FaultKind.WantsTls => "If this is a member's client port, write https:// and give --cacert",
-        FaultKind.HasNoTls => "If the member runs without TLS, write http://",
+        FaultKind.WantsTls => "If this is a member's client port, write https:// and give --cacert. Its page /readyz says if it waits for its cluster",
+        FaultKind.HasNoTls => "If the member runs without TLS, write http://. Its page /readyz says if it waits for its cluster",
         FaultKind.UnknownCa => "Give the cluster's CA with --cacert",
         FaultKind.BadServerCertificate => "Use an address that the member's certificate names, and check its dates and this machine's clock",
         FaultKind.NoClientCertificate => "Give --cert and --key, or a --context that has them",

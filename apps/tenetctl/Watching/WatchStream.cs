@@ -115,7 +115,7 @@ internal sealed class WatchStream : IAsyncDisposable
         // etcdctl ends here. But the user has not chosen this machine's member, and the others may have a leader.
         if (exception.Message == EtcdErrors.NoLeader.Message)
             return _calls.Pool is { IsOrdered: true, IsUnreachable: false };
-        return exception.Code is StatusCode.Unavailable or StatusCode.Internal;
+        return exception is { Code: StatusCode.Unavailable or StatusCode.Internal, Reason: not Reason.NoGrpc };
     }
 
     private async Task ServeAsync()

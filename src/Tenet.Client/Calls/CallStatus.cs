@@ -18,6 +18,9 @@ internal static class CallStatus
     /// <summary>The text for a call of a disposed client.</summary>
     public const string Closing = "grpc: the client connection is closing";
 
+    /// <summary>How the text for an answer that is not gRPC begins.</summary>
+    public const string UnexpectedHttp = "unexpected HTTP status code received from server";
+
     /// <summary>HTTP/2's CANCEL.</summary>
     private const long Cancel = 8;
 
@@ -43,7 +46,7 @@ internal static class CallStatus
             throw refusal;
         string reason = type.Length == 0 ? "malformed header: missing HTTP content-type" : $"transport: received unexpected content-type {GoText.Quote(type)}";
         throw new CallException(FromHttp(response.StatusCode), string.Create(
-            CultureInfo.InvariantCulture, $"unexpected HTTP status code received from server: {(int)response.StatusCode} ({response.ReasonPhrase ?? response.StatusCode.ToString()}); {reason}"));
+            CultureInfo.InvariantCulture, $"{UnexpectedHttp}: {(int)response.StatusCode} ({response.ReasonPhrase ?? response.StatusCode.ToString()}); {reason}"));
     }
 
     /// <summary>Gets the status at the end of the body; null for OK.</summary>

@@ -239,7 +239,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     /// Servers close connections without a reason if the client uses the wrong protocol (with or without TLS). Names the settings to check.
     /// </summary>
     private static string AdviceFor(Uri root, SslClientAuthenticationOptions? tls) =>
-        root.Scheme != Uri.UriSchemeHttps ? "; does the server want TLS (https://)?"
+        root.Scheme != Uri.UriSchemeHttps ? "; does the server want TLS (https://), or is it not ready yet?"
         : tls is { ClientCertificateContext: not null } or { ClientCertificates.Count: > 0 } or { LocalCertificateSelectionCallback: not null } ? "; does the server believe the client's certificate?"
         : "; does the server want a client certificate?";
 

@@ -32,8 +32,11 @@ internal sealed record ConnectionFault(string Endpoint, FaultKind Kind, string C
             _ when client.WasAccepted && !reason.Contains("tls:", StringComparison.Ordinal) => (FaultKind.NoServer, $"it closes the connection ({reason})"),
             _ when isRefusal && !client.HasCertificate => (FaultKind.NoClientCertificate, $"it wants a client certificate, and none is given ({reason})"),
             _ when isRefusal => (FaultKind.RefusedClient, $"it does not accept your client certificate {client.Name}({reason})"),
-            _ when !hasTls => (FaultKind.WantsTls, $"it does not answer without TLS ({reason})"),
-            _ when reason == FailureText.NoHandshake || !reason.Contains("tls:", StringComparison.Ordinal) => (FaultKind.HasNoTls, $"it does not speak TLS ({reason})"),
+            FailureText.NoHandshake => (FaultKind.HasNoTls, $"it does not speak TLS ({reason})"),
+
+            // A member that waits for its cluster hangs up too, and answers only probes.
+            _ when !hasTls => (FaultKind.WantsTls, $"it does not answer without TLS, or is not ready yet ({reason})"),
+            _ when !reason.Contains("tls:", StringComparison.Ordinal) => (FaultKind.HasNoTls, $"it does not speak TLS, or is not ready yet ({reason})"),
             _ => (FaultKind.Handshake, reason),
         };
         return new(Phrases.WithoutUrlSecrets(address.Text), kind, cause);

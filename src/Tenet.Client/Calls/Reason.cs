@@ -9,6 +9,9 @@ internal enum Reason
     /// <summary>A timeout or a stop, which etcd and its gRPC proxy may send with the code UNKNOWN.</summary>
     Interrupted,
 
+    /// <summary>A web server has answered, and not with one of the statuses that pass. A write is in doubt, but waiting would not help.</summary>
+    NoGrpc,
+
     // Temporary refusals, which a member gives before it proposes anything.
     NoLeader,
     Busy,

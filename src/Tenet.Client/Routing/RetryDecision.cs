@@ -92,7 +92,7 @@ internal static class RetryDecision
     {
         if (state.IsOpen)
             return !IsOwnTimeout(failure) && failure.Reason != Reason.AnswerLostForGood && (FailureKinds.IsTemporary(failure) || CannotTell(failure));
-        if (!call.IsRepeatable)
+        if (!call.IsRepeatable || failure.Reason == Reason.NoGrpc)
             return false;
         if (call.Options.Waits)
             return FailureKinds.MayHaveRun(failure);

@@ -10,7 +10,7 @@ internal static class StreamEnds
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
 
     /// <summary>True if a stream that ended like this may be opened again.</summary>
-    public static bool MayReopen(CallException end, ClientInvoker invoker) => !invoker.IsDisposed && !IsAtOnlyLearner(end, invoker) &&
+    public static bool MayReopen(CallException end, ClientInvoker invoker) => !invoker.IsDisposed && !IsAtOnlyLearner(end, invoker) && end.Reason != Reason.NoGrpc &&
         (end.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled
          || end.Reason == Reason.NotCapable
          || FailureKinds.IsLearner(end)
