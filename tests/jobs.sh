@@ -57,6 +57,7 @@ long state-long       35s  project=State needs=etcd
 long server-long     130s  project=Server
 long transport-long   20s  project=Transport
 long rpc-long         20s  project=Rpc
+long resuming         60s  project=Proxy
 
 area embedding src/Tenet.Hosting tests/Tenet.{Hosting.Tests,HostProgram,Samples.Tests/Documents} docs/embedding-sample.md
 long host-code       280s  project=Hosting tests=.MisbehavingHostTests.Nobody_notices

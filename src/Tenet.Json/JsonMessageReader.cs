@@ -134,7 +134,7 @@ internal sealed class JsonMessageReader(MessageShape root, WireBuffer output)
 
     private Role BeginMessage(byte first, MessageShape shape, long start)
     {
-        if (_open.Count == DepthMax)
+        if (_open.Count > DepthMax)
             throw new JsonRefusedException("proto: exceeded max recursion depth");
         if (first != '{')
             return Role.Unexpected;

@@ -13,8 +13,8 @@ internal static class ArgumentErrors
     public static EtcdError CompareLacksTarget { get; } =
         new(StatusCode.InvalidArgument, "etcdserver: the value of a compare does not belong to its target: set the target that you mean to compare");
 
-    /// <summary>The request has transactions within transactions, 500 deep or more. Nothing was executed.</summary>
-    public static EtcdError NestedTooDeeply { get; } = new(StatusCode.InvalidArgument, "etcdserver: the request is nested too deeply: nest fewer than 500 transactions");
+    /// <summary>The request has more than 1,000 levels of messages, and each nested transaction takes two. Nothing was executed.</summary>
+    public static EtcdError NestedTooDeeply { get; } = new(StatusCode.InvalidArgument, "etcdserver: the request is nested too deeply: nest fewer transactions");
 
     /// <summary>
     /// All writes would have to wait while the transaction compares or deletes its ranges. Both branches count, and a key counts once for each range

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;

@@ -1,6 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Tenet.Json;
+using Tenet.Protocol.Calls;
 
 namespace Tenet.Rpc.Tests.Gateway;
 
@@ -23,7 +24,7 @@ internal static class GatewayJson
         if (!isComplete && !scanner.End())
             throw new JsonRefusedException("unexpected EOF");
         reader.End();
-        return new MessageParser<T>(() => new T()).ParseFrom(wire.Written.Span);
+        return new MessageParser<T>(() => new T()).ParseChecked(wire.Written.Span);
     }
 
     public static T? Read<T>(string json)

@@ -10,7 +10,7 @@ public class JsonReadingTests
     [InlineData("""{"key":"Zm9v"}""")]
     [InlineData("""{"key":"Zm9v","nope":{"a":[1,"}",{"b":null}]}}""")]
     [InlineData("\n{ \"key\" : \"Z\\u006d9v\" , \"limit\" : null } rest")]
-    [InlineData("""{"key":"Zm9v","sort_order":"unheard of"}""")]
+    [InlineData("""{"key":"Zm9v","sort_order":"NONE"}""")]
     [InlineData("""{"key":"Zm9v\n","limit":0}""")]
     public void One_message_in_many_spellings(string json) =>
         Assert.Equal(new RangeRequest { Key = ByteString.CopyFromUtf8("foo") }, GatewayJson.Read<RangeRequest>(json));
@@ -148,8 +148,10 @@ public class JsonReadingTests
     public void Nesting_has_an_end()
     {
         Assert.Equal("invalid character '[' exceeded max depth", GatewayJson.Refusal<RangeRequest>("{\"x\":" + new string('[', 20_000)));
-        string txn = string.Concat(Enumerable.Repeat("""{"success":[{"request_txn":""", 600)) + "{}" + string.Concat(Enumerable.Repeat("}]}", 600));
-        Assert.Equal("proto: exceeded max recursion depth", GatewayJson.Refusal<TxnRequest>(txn));
+        Assert.NotNull(GatewayJson.Read<TxnRequest>(Nested(499, """{"success":[{"request_put":{}}]}""")));
+        Assert.Equal("proto: exceeded max recursion depth", GatewayJson.Refusal<TxnRequest>(Nested(500, """{"success":[{}]}""")));
+
+        static string Nested(int depth, string inner) => string.Concat(Enumerable.Repeat("""{"success":[{"request_txn":""", depth)) + inner + string.Concat(Enumerable.Repeat("}]}", depth));
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class BoundaryTests
         { "Tenet.Raft", "fcae017d5652" },
         { "Tenet.Rpc", "508505546fb0" },
         { "Tenet.Server", "56741b9e9e00" },
-        { "Tenet.State", "f2ef24aea232" },
+        { "Tenet.State", "4099c4674f9d" },
         { "Tenet.Transport", "67ed1814bd00" },
         { "Tenet.Undo", "3c3b422dddb1" },
         { "Tenet.Wal", "d14788ff9dbb" },

@@ -265,7 +265,8 @@ internal sealed partial class World
         bool changes = Plan.ChangesMembers;
         return failure.Message == MemberRemovedException.Line
             ? changes
-            : CannotJoin(failure.Message) && member.Options.InitialClusterState == InitialClusterState.Existing && (changes || member.Injury.ToLog || member is { Options.IsStandby: true, MemberId: 0 });
+            : CannotJoin(failure.Message) && member.Options.InitialClusterState == InitialClusterState.Existing
+                && (changes || member.Injury.ToLog || member is { Options.IsStandby: true, MemberId: 0 });
     }
 
     /// <summary>No peer answers, a peer lists other members than the operator has seen, or none has a cluster version yet.</summary>
