@@ -14,7 +14,7 @@ public sealed class BalancerErrorTests
 {
     private const int RefusedStream = 7;
 
-    private static readonly string[] Errors = ["http 500", "http 413", "http 200", "reset 11", "reset 12", "status 99"];
+    private static readonly string[] Errors = ["http 500", "http 401", "http 403", "http 404", "http 413", "http 200", "reset 11", "reset 12", "status 99"];
 
     public enum Way
     {
@@ -31,7 +31,7 @@ public sealed class BalancerErrorTests
     [InlineData(Way.OwnConnection)]
     [InlineData(Way.Pieces)]
     [InlineData(Way.Blocking)]
-    public async Task Every_HTTP_status_and_reset_leaves_a_request_in_doubt_unless_the_path_is_missing_or_forbidden(Way way)
+    public async Task A_channel_gives_the_code_of_a_refusal_only_for_a_path_that_is_missing_or_forbidden(Way way)
     {
         string error = "";
         await using FakeServer server = await FakeServer.StartAsync(context =>

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Tenet.Client;
 using Tenet.Server;
 
@@ -11,10 +13,9 @@ public sealed class WaitingPortTests : IDisposable
     private readonly InitialMember[] _founders = [.. Enumerable.Range(0, 3).Select(static i => new InitialMember($"n{i}", [$"http://127.0.0.1:{Ports.Next()}"]))];
     private readonly CancellationTokenSource _stop = new(2 * Eventually.Limit);
     private readonly int _port = Ports.Next();
+    private readonly HttpClient _http;
 
-#pragma warning disable CA5359 // The server's certificate is not what is tested.
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = static (_, _, _, _) => true } });
-#pragma warning restore CA5359
+    public WaitingPortTests() => _http = new(new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => IsOwn(shown) } });
 
     public void Dispose()
     {
@@ -73,6 +74,13 @@ public sealed class WaitingPortTests : IDisposable
             HostWhitelist = ["127.0.0.1"],
         };
         return TenetMember.StartAsync(options, new RecordingLog(), _stop.Token);
+    }
+
+    /// <summary>True for the certificate that the first member has made for itself.</summary>
+    private bool IsOwn(X509Certificate? shown)
+    {
+        using X509Certificate2 own = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(_scratch, "n0", "fixtures", "client", "cert.pem"));
+        return own.GetCertHashString(HashAlgorithmName.SHA256) == shown?.GetCertHashString(HashAlgorithmName.SHA256);
     }
 
     private Task ShowsAsync(string scheme, string path, string status, string? host = null) =>

@@ -38,6 +38,17 @@ public sealed class StartTests
     }
 
     [Fact]
+    public void A_member_that_lacks_its_log_on_a_full_disk_is_not_told_to_delete_files()
+    {
+        TestMember first = TestMember.Started();
+        first.Put("a", "1");
+        first.Dispose();
+        first.Disk.DeleteDirectory("/data/member/wal");
+        first.Disk.CapacityBytes = 1 << 20;
+        Assert.StartsWith("write-ahead log (/data/member/wal) of the database", Assert.Throws<MemberStartException>(() => new TestMember(first.Disk)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_database_that_is_missing_while_the_log_has_been_cut_is_an_error()
     {
         TestMember first = TestMember.Started(configure: options => options with { SnapshotCount = 10 });

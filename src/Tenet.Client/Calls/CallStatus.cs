@@ -143,7 +143,7 @@ internal static class CallStatus
         return true;
     }
 
-    /// <summary>A path that is forbidden or missing leads to no member. Any other status says nothing about the request.</summary>
+    /// <summary>A read learns that its path is forbidden or missing. For a write, the routing turns these codes into INTERNAL.</summary>
     private static StatusCode FromHttp(HttpStatusCode status) => status switch
     {
         HttpStatusCode.Unauthorized => StatusCode.Unauthenticated,

@@ -62,7 +62,7 @@ internal static class Reasons
 
         // For a stream, Tenet adds advice to etcd's text.
         _ when text.StartsWith(EtcdErrors.NotSupportedForLearner.Message, StringComparison.Ordinal) => Reason.Learner,
-        StatusCode.Internal when text.StartsWith(CallStatus.UnexpectedHttp, StringComparison.Ordinal) => Reason.NoGrpc,
+        not StatusCode.Unavailable when text.StartsWith(CallStatus.UnexpectedHttp, StringComparison.Ordinal) => Reason.NoGrpc,
         StatusCode.ResourceExhausted => Array.Find(s_limits, limit => text.Contains(limit.Words, StringComparison.Ordinal)).Reason,
         _ => Reason.Other,
     };

@@ -15,6 +15,10 @@ internal static class RetryDecision
         if (call.Sent == Sent.TicketQuestion)
             return WithoutTicket(state, call, failure);
 
+        // A gateway can forbid an answer after the member has applied the write, so its status must not read as a refusal.
+        if (call.Writes && failure is { Reason: Reason.NoGrpc, Code: not StatusCode.Internal })
+            failure = new CallException(StatusCode.Internal, failure.Message);
+
         // Unlike any other refusal of a repeat, this one holds for all attempts.
         if (state.IsOpen && failure.Reason == Reason.RefusedWhenApplied)
             return new(RetryMove.Fail, Counted(state) with { Doubt = null, MayHaveRun = false }, Reasons.RefusalIn(failure));
@@ -122,7 +126,7 @@ internal static class RetryDecision
 
     private static bool CannotTell(CallException failure) => failure.Reason == Reason.CannotTell || TakesNoIds(failure);
 
-    /// <summary>True for etcd, and for a proxy that lacks the path, forbids it or drops the metadata.</summary>
+    /// <summary>True for etcd, and for a proxy that says in gRPC that it lacks the path or forbids it, or that drops the metadata.</summary>
     private static bool TakesNoIds(CallException failure) =>
         failure.Code == StatusCode.Unimplemented || failure.Reason == Reason.BadWriteMetadata || (failure.Code == StatusCode.PermissionDenied && !FailureKinds.IsAboutUser(failure));
 }

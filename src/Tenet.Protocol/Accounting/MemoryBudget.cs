@@ -28,6 +28,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
     private long _held;
     private long _forRequests;
     private long _lastGrantAt;
+    private long _wanted;
     private int _waiting;
     private int _reviewIsDue;
     private int _isWatched;
@@ -193,6 +194,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
             // Requests pass an answer that has to wait: the memory that it waits for may be the first bytes of these requests.
             while (next is { Value.ForRequest: false } && NextNeedsLock(onlyRequests: true) is { } request && FitsPartOfRequests(request.Value))
                 GrantNeedsLock(request);
+            _wanted = next?.Value.Bytes ?? 0;
             withoutGrant = next is null ? TimeSpan.Zero : _ledger.Clock.GetElapsedTime(_lastGrantAt);
             return next?.Value;
         }
@@ -203,7 +205,10 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
         RemoveNeedsLock(place);
         place.Value.Call.Grant(place.Value.Bytes, place.Value.ForRequest);
         place.Value.TrySetResult();
-        _lastGrantAt = _ledger.Clock.GetTimestamp();
+
+        // Small calls pass a large one for ever, so their grants do not show that the line moves.
+        if (2 * place.Value.Bytes >= _wanted)
+            _lastGrantAt = _ledger.Clock.GetTimestamp();
     }
 
     /// <summary>The first waiter of the caller that holds least. Its connections take turns in the same way, because many clients can share an address.</summary>

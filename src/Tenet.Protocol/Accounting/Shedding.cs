@@ -4,7 +4,7 @@ namespace Tenet.Protocol.Accounting;
 
 /// <summary>
 /// Ends calls to take memory back, beginning with the largest call of the caller that holds most. While memory is only short, it ends calls whose
-/// caller does not read or send. It ends others only if the member is in danger, or if no waiter has got memory for a long time.
+/// caller does not read or send. It ends others only if the member is in danger, or if only small calls have got memory for a long time.
 /// It never touches a connection that holds no more than its slot covers.
 /// </summary>
 internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
@@ -27,7 +27,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
 
     /// <param name="waiter">The call whose turn is next; null if none waits.</param>
     /// <param name="wanted">The bytes that it needs.</param>
-    /// <param name="withoutGrant">How long waiters have got nothing.</param>
+    /// <param name="withoutGrant">How long no waiter has got half as much.</param>
     public void Run(CallAccount? waiter, long wanted, TimeSpan withoutGrant)
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 1)

@@ -267,7 +267,9 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     private async Task<StartOutcome?> TakeAsync(Placement placement)
     {
         await CheckNewPeersAsync(placement);
-        if (placement is Placement.NewLog)
+
+        // A member with a database is not new. What it lacks is its log, and the advice to delete files would mislead.
+        if (placement is Placement.NewLog && !_files.FileExists(options.BackendPath))
             DataDirectory.RequireSpace(options, environment);
         if (placement is not Placement.HasRun lost)
             return Assemble(placement is Placement.NewLog begun ? _recovery.Begin(begun.Start) : _recovery.Restart());

@@ -54,6 +54,27 @@ public sealed class BudgetTests : ICallOwner
     }
 
     [Fact]
+    public async Task A_large_call_gets_its_memory_while_small_ones_pass_it()
+    {
+        VirtualClock clock = new();
+        UsageLedger ledger = new(64 << 10, TimeSpan.FromSeconds(1), new RecordingLog(), scheduler: new Scheduler(clock));
+        var connections = new ConnectionAccount[6];
+        foreach (int i in Enumerable.Range(0, connections.Length))
+            connections[i] = ledger.Connect(remote: null, commonName: null, isTls: false, () => connections[i].Closed());
+
+        Task reserving = connections[0].Open(this, token: null, now: 0).ReserveAsync(ledger.Budget.ReservationMax, CancellationToken.None).AsTask();
+        for (int i = 0; i < 100 && !reserving.IsCompleted; i++)
+        {
+            CallAccount small = connections[0].Open(this, token: null, now: 0);
+            await small.ReserveRequestAsync(100, CancellationToken.None).AsTask().WaitAsync(TestServer.MaxWait);
+            small.End();
+            clock.Advance(TimeSpan.FromMilliseconds(200));
+        }
+
+        await reserving.WaitAsync(TestServer.MaxWait);
+    }
+
+    [Fact]
     public async Task A_WebSocket_between_two_messages_is_not_stalled_and_is_told_if_it_is_shed()
     {
         TaskCompletionSource<CallAccount> waits = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -7,6 +7,7 @@ using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Tests.Cluster;
+using Tenet.Server.Tests.SelfHealing;
 using Tenet.Server.Tests.Support;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;
@@ -67,6 +68,28 @@ public sealed class ApplyWaitTests
             Assert.True(Data.Store.HasCompactionWork);
         });
         Assert.False(hash.IsRefused);
+    }
+
+    [Fact]
+    public void A_member_whose_awaited_compaction_meets_damage_starts_again_and_heals()
+    {
+        // The compaction has to copy the damaged leaf. The large values keep other writes away from it.
+        _cluster.Put(_leader, "/0", "MARK-a");
+        _cluster.Put(_leader, "neighbour", "stays");
+        for (int i = 0; i < 6; i++)
+            _cluster.Put(_leader, $"fill{i}", new string('.', 3_000));
+        _cluster.CommitDatabases();
+        Harm.Rot(_tight);
+        _tight.Stalled = ["healing"];
+        _tight.Healing.Database.ReportDamage("a wrong checksum");
+        FillMemory();
+        _cluster.Put(_leader, "next", "last");
+        _cluster.RunUntil(() => !_tight.IsRunning, "its compaction meets the damage");
+
+        _tight.Stalled = [];
+        _tight.Heal();
+        Assert.Equal("last", _cluster.Get(_tight, "next"));
+        Assert.True(Data.Memory.Bytes < Data.Memory.Plan.StateBytesCeiling);
     }
 
     private void WithLongRests()
@@ -131,7 +154,7 @@ public sealed class ApplyWaitTests
         _tight.Stalled = ["healing"];
         _tight.Healing.Database.ReportDamage("a wrong checksum");
         OutrunCompaction();
-        Assert.True(Data.Store.HasCompactionWork);
+        Assert.False(Data.Memory.OutrunsCompaction());
     }
 
     private void WithCalmCommit()
@@ -192,6 +215,14 @@ public sealed class ApplyWaitTests
     /// <summary>Deleted keys take the follower beyond its memory, and it applies the entry after their compaction only when that has freed them.</summary>
     private void OutrunCompaction()
     {
+        FillMemory();
+        long revision = _cluster.Put(_leader, "next", "").Header.Revision;
+        _cluster.RunFor(TimeSpan.FromMilliseconds(200));
+        Assert.Equal(revision, Data.Store.CurrentRevision);
+    }
+
+    private void FillMemory()
+    {
         SeededRandom random = new(1);
         RequestOp Put() => new() { RequestPut = TestMember.PutRequest("/" + string.Concat(Enumerable.Range(0, 60).Select(_ => $"{random.NextUInt64():x16}")), "") };
         for (int i = 0; i < 8; i++)
@@ -200,10 +231,6 @@ public sealed class ApplyWaitTests
         Compact(_cluster.Put(_leader, "last", "").Header.Revision);
         _cluster.RunUntil(() => Data.Store.HasCompactionWork);
         Assert.True(Data.Memory.OutrunsCompaction());
-
-        long revision = _cluster.Put(_leader, "next", "").Header.Revision;
-        _cluster.RunFor(TimeSpan.FromMilliseconds(200));
-        Assert.Equal(revision, Data.Store.CurrentRevision);
     }
 
     private Outcome<HashKvResult> HashAround(Action story)

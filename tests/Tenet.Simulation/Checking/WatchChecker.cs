@@ -155,6 +155,10 @@ internal sealed class WatchChecker
     private string? CheckHeader(WatchResponse response)
     {
         long named = response.Header.Revision;
+
+        // The first revision has no events. A watcher that begins there still needs it, so a compaction to the second one ends it.
+        if (named <= 1)
+            return null;
         bool isAhead = _due.Count > 0 ? _due[0].Kv.ModRevision <= named : FindNext(Math.Min(named, _model.Revision));
         return isAhead ? $"a header of revision {named} ahead of {_due[0]}" : null;
     }

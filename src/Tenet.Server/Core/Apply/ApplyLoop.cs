@@ -161,16 +161,13 @@ internal sealed partial class ApplyLoop : ISharedTurn
             _notes.CountWhole();
     }
 
-    /// <summary>A damaged database is not compacted, so nothing may wait for that.</summary>
-    private bool NeedsCompaction => _memory.OutrunsCompaction() && _health.MayCompact;
-
     private bool NeedsCommit => _backend.MustWait || _backend.IsBatchFull;
 
     /// <summary>Without a commit under way, a full batch is sealed in this turn.</summary>
     private ApplyWait WaitBefore(ApplyWork next)
     {
         bool installs = next is ApplyWork.Install;
-        if (!installs && NeedsCompaction)
+        if (!installs && _memory.OutrunsCompaction())
             return ApplyWait.Compaction;
         return IsCommitUnderWay && (installs || NeedsCommit) ? ApplyWait.File : ApplyWait.None;
     }
@@ -238,7 +235,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         IReadOnlyList<Entry> entries = apply.Entries;
         try
         {
-            while (left > 0 && _position < entries.Count && !NeedsCommit && !NeedsCompaction)
+            while (left > 0 && _position < entries.Count && !NeedsCommit && !_memory.OutrunsCompaction())
             {
                 Apply(entries[_position++]);
                 left--;

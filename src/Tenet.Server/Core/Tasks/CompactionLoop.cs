@@ -14,7 +14,8 @@ namespace Tenet.Server.Tasks;
 /// <summary>
 /// Runs compactions in small steps with a rest after each, so that clients notice little, however much there is to remove. The revisions
 /// cannot be read any more once the compaction was applied; this only frees their space. So it can stand still while the database is
-/// damaged: a commit that meets a damaged page stops the member. While the apply loop waits for it, it neither rests nor lets anything else go first.
+/// damaged: a commit that meets a damaged page stops the member. While the apply loop waits for it, it neither rests nor lets anything else go first,
+/// and it takes that risk: the state would otherwise outgrow the memory. After such a stop the member runs on its log alone, which is bounded.
 /// </summary>
 internal sealed class CompactionLoop(
     LocalMember member, IHealing healing, Completions completions, MvccStore store, Backend backend, CompactionPace pace, Inboxes inboxes) : ITurn
@@ -70,17 +71,14 @@ internal sealed class CompactionLoop(
         long now = member.Clock.GetTimestamp();
         if (now < NextAt)
             return false;
-        bool isDamaged = !healing.Database.MayCompact;
         bool goesFirst = HoldsUpEntries;
+        bool isDamaged = !healing.Database.MayCompact && !goesFirst;
         if (isDamaged)
             RefuseWaiters();
         else if (goesFirst)
             backend.AbandonDefragmentation();
         if (isDamaged || backend.HoldsCompactions || (store.IsIndexSpilled && !goesFirst) || pace.AwaitsCommit)
         {
-            // The apply loop must learn that it waits in vain.
-            if (isDamaged && goesFirst)
-                inboxes.ApplySignal.Set();
             (_pausedAt, _pause) = (now, pace.AwaitsCommit ? _commitPause : _retryInterval);
             return false;
         }
@@ -117,7 +115,7 @@ internal sealed class CompactionLoop(
             pace.OnDeleted(store.RecordsCompacted - before);
             return more;
         }
-        catch (CorruptionException damage)
+        catch (CorruptionException damage) when (!HoldsUpEntries)
         {
             member.Log.Error("a compaction has met damaged data, and stands still", new LogField("error", damage.Message));
             healing.Database.ReportDamage(damage.Message);
