@@ -160,6 +160,9 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             CheckBackend(backend);
             WalRecovery recovery = OpenLog(from);
             log = recovery.Log;
+
+            // Only now can none of these wait to be installed. In a running member, any number can queue up behind a slow disk.
+            FilePurger.Purge(environment.Files, options.SnapshotDirectory, "snap.db", options.MaxSnapshotFiles, needsLock: false);
             return Restart(recovery, from, backend);
         }
         catch

@@ -1,6 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
+using Tenet.Server.Apply;
 using Tenet.Server.Auth;
 using Tenet.Server.Healing;
 using Tenet.Server.Messages;
@@ -309,7 +310,10 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         if ((_copies.LimitAdvice() ?? _copies.PlaceAdvice()) is { } limit)
             return new StartStep.Halt(HealingState.NeedsOperator, limit, IsFinal: true);
         long bytes = _facts.Peers!.Standings.Max(static peer => peer.DatabaseBytes);
-        return _copies.SpaceAdvice(bytes > 0 ? bytes : _copies.DatabaseBytes(), logSegments: 2) is { } space ? new StartStep.Halt(HealingState.NeedsOperator, space) : null;
+
+        // It needs the reserve of a new member too. Entries may arrive faster than their history is compacted, and it can refuse none.
+        bytes = (bytes > 0 ? bytes : _copies.DatabaseBytes()) + DiskSpace.ReserveMin;
+        return _copies.SpaceAdvice(bytes, logSegments: 2) is { } space ? new StartStep.Halt(HealingState.NeedsOperator, space) : null;
     }
 
     private async Task<StartStep> AskForIdAsync(StartStep step)

@@ -1,4 +1,5 @@
 using Tenet.Foundation.Randomness;
+using Tenet.Server.Tests.SelfHealing;
 using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests.Cluster;
@@ -45,6 +46,29 @@ public sealed class SnapshotTests
 
         follower.Disk.CapacityBytes = follower.Disk.OccupiedBytes + leader.Running.Engine.Data.Backend.Size + 300_000;
         cluster.RunUntil(() => follower.Log.Has("applied snapshot"));
+    }
+
+    [Fact]
+    public void Databases_that_wait_to_be_installed_are_not_purged()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => ShortLog(options) with { MaxSnapshotFiles = 1 });
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest follower) = LeaveBehind(cluster);
+        follower.Start();
+        follower.Stalled = ["apply"];
+        cluster.RunUntil(() => cluster.Network.SnapshotsDelivered == 1);
+
+        // A leader keeps the entries after a snapshot for the follower that got it, but the next leader does not.
+        cluster.Network.Connects = (from, to) => to != follower.Id;
+        cluster.PutMany(leader, 400, "second");
+        Harm.MakeLeader(cluster, cluster.Members.Single(member => member != leader && member != follower));
+        cluster.Network.Connects = static (_, _) => true;
+        cluster.RunUntil(() => cluster.Network.SnapshotsDelivered > 1, "a second database arrives");
+        cluster.RunFor(TimeSpan.FromSeconds(35));
+
+        follower.Stalled = [];
+        cluster.Put(follower, "through", "it");
+        cluster.Settle();
+        Assert.DoesNotContain(follower.Disk.List("/data/member/snap"), static name => name.EndsWith(".snap.db", StringComparison.Ordinal));
     }
 
     [Fact]

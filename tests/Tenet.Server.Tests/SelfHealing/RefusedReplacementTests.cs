@@ -78,13 +78,15 @@ public sealed class RefusedReplacementTests
         RequireHeals(cluster, real, keepsId: true);
     }
 
-    [Fact]
-    public void Without_space_the_member_stays_one_and_says_what_to_delete()
+    [Theory]
+    [InlineData(100_000_000)]
+    [InlineData(130_000_000)] // The log and the database would fit, but no reserve.
+    public void Without_space_the_member_stays_one_and_says_what_to_delete(long free)
     {
         TestCluster cluster = Filled();
         ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
         DamageLog(damaged);
-        damaged.Disk.CapacityBytes = damaged.Disk.OccupiedBytes + 100_000_000;
+        damaged.Disk.CapacityBytes = damaged.Disk.OccupiedBytes + free;
         Waits(damaged);
         Assert.Contains("Enlarge the volume, or delete /data/member while", Waits(damaged).Message, StringComparison.Ordinal);
         Assert.NotNull(cluster.Leader.Running.Peers.Members.Find(damaged.Id));

@@ -62,7 +62,6 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     private void PurgeFiles(long now)
     {
         _nextAt = now + _interval;
-        Purge(options.SnapshotDirectory, "snap.db", options.MaxSnapshotFiles, needsLock: false);
         Purge(options.SnapshotDirectory, "snap", SnapshotsKept, needsLock: false);
         PurgeSegments();
 
