@@ -51,9 +51,10 @@ public sealed class WithdrawalTests
         await renewals.SendAsync(new LeaseKeepAliveRequest { ID = 7 });
         Assert.Equal(600, (await renewals.ReadAsync<LeaseKeepAliveResponse>())!.TTL);
         (await member.CallAsync(Routes.Lock, new LockRequest { Name = Bytes("app/lock") }, other)).IsOk();
-        using GrpcStream contenders = await member.WatchAsync(other, "app/lock/7");
         Task<GrpcResult> locking = member.CallAsync(Routes.Lock, new LockRequest { Name = Bytes("app/lock"), Lease = 7 }, app);
-        await NextKeyAsync(contenders);
+
+        // Its key appears before its transaction is answered. A call that is ended in between is told of a lost answer instead.
+        await Eventually.TrueAsync("the lock watches its holder", () => member.Running.Member.Engine.Data.Watches.Statistics.Watchers == 3);
 
         await (deletes
             ? member.AdminAsync(Routes.UserDelete, new AuthUserDeleteRequest { Name = "app" })
