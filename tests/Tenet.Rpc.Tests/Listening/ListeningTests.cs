@@ -150,7 +150,10 @@ public class ListeningTests
         using RawConnection http1 = new(new Uri(server.Server.Urls[0]));
         http1.Send("GET /hello HTTP/1.1\r\nHost: x\r\n\r\n"u8);
         Assert.Equal("", http1.ReadToEnd());
-        using var http2 = RawConnection.OpenHttp2(new Uri(server.Server.Urls[1]));
+
+        // Only the preface: the server closes at once, so a second write could meet a broken pipe.
+        using RawConnection http2 = new(new Uri(server.Server.Urls[1]));
+        http2.Send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
         Assert.Equal("", http2.ReadToEnd());
         using HttpClient http = new();
         Assert.Equal("hello", await http.GetStringAsync(new Uri(server.Server.Urls[1] + "/hello")));
