@@ -31,7 +31,7 @@ public sealed class BalancerErrorTests
     [InlineData(Way.OwnConnection)]
     [InlineData(Way.Pieces)]
     [InlineData(Way.Blocking)]
-    public async Task A_channel_gives_the_code_of_a_refusal_only_for_a_path_that_is_missing_or_forbidden(Way way)
+    public async Task Every_HTTP_status_and_reset_leaves_a_write_in_doubt(Way way)
     {
         string error = "";
         await using FakeServer server = await FakeServer.StartAsync(context =>
@@ -58,7 +58,18 @@ public sealed class BalancerErrorTests
             }
         }
 
-        Assert.Equal(new() { ["http 401"] = StatusCode.Unauthenticated, ["http 403"] = StatusCode.PermissionDenied, ["http 404"] = StatusCode.Unimplemented }, refusals);
+        Assert.Empty(refusals);
+    }
+
+    [Theory]
+    [InlineData("http 401", StatusCode.Unauthenticated)]
+    [InlineData("http 403", StatusCode.PermissionDenied)]
+    [InlineData("http 404", StatusCode.Unimplemented)]
+    public async Task A_read_learns_that_its_path_is_forbidden_or_missing(string error, StatusCode code)
+    {
+        await using FakeServer server = await FakeServer.StartAsync(context => FailAsync(context, error));
+        await using Channel channel = new(server.Endpoint);
+        Assert.Equal(code, (await Assert.ThrowsAsync<CallException>(() => channel.UnaryAsync(KvMethods.Range, new RangeRequest(), CallOptions.None))).Code);
     }
 
     [Theory]

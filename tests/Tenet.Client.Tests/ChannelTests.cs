@@ -107,7 +107,7 @@ public sealed class ChannelTests
         });
         await using Channel channel = new(server.Endpoint, Patient);
         CallException failure = await Assert.ThrowsAsync<CallException>(() => channel.UnaryAsync(KvMethods.Put, Put, CallOptions.None));
-        Assert.Equal(StatusCode.Unimplemented, failure.Code);
+        Assert.Equal(StatusCode.Internal, failure.Code);
         Assert.Equal("unexpected HTTP status code received from server: 404 (Not Found); transport: received unexpected content-type \"text/plain\"", failure.Message);
     }
 

@@ -49,6 +49,20 @@ public sealed class StartTests
     }
 
     [Fact]
+    public void A_start_purges_the_oldest_of_the_databases_that_were_received_and_never_installed()
+    {
+        TestMember first = TestMember.Started();
+        first.Put("a", "1");
+        first.Dispose();
+        string[] received = [.. Enumerable.Range(1000, 7).Select(static index => $"{index:x16}.snap.db")];
+        foreach (string name in received)
+            first.Disk.Open($"/data/member/snap/{name}", Foundation.Files.FileOpenMode.CreateNew, FileAccess.Write).Dispose();
+        using TestMember second = TestMember.Started(first.Disk);
+        Assert.Equal(received[2..], second.Disk.List("/data/member/snap").Where(static name => name.EndsWith(".snap.db", StringComparison.Ordinal)).Order());
+        Assert.Equal("1", second.Get("a"));
+    }
+
+    [Fact]
     public void A_database_that_is_missing_while_the_log_has_been_cut_is_an_error()
     {
         TestMember first = TestMember.Started(configure: options => options with { SnapshotCount = 10 });

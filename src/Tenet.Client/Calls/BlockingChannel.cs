@@ -73,7 +73,7 @@ internal sealed class BlockingChannel(Dialer dialer, RequestHeads heads, Channel
         catch (CallException) when (exchange?.Response is { } response)
         {
             // A load balancer's error page is no message, and its head says why.
-            CallStatus.CheckHead(response);
+            CallStatus.CheckHead(response, method.Path, staysOpen ? null : requests[0]);
             throw;
         }
         catch (Exception failure) when (failure is not CallException)

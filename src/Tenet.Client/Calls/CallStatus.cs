@@ -35,8 +35,8 @@ internal static class CallStatus
         inner is CallException { Code: not StatusCode.DeadlineExceeded } unreached ? $"{EtcdErrors.ContextDeadlineExceeded.Message}: {unreached.Message}" : EtcdErrors.ContextDeadlineExceeded.Message,
         inner);
 
-    /// <summary>Throws as soon as the headers show that a response is not gRPC.</summary>
-    public static void CheckHead(HttpResponseMessage response)
+    /// <summary>Throws as soon as the headers show that a response is not gRPC. The request is null for a stream.</summary>
+    public static void CheckHead(HttpResponseMessage response, string path, object? request)
     {
         string type = response.Content.Headers.NonValidated.TryGetValues("content-type", out HeaderStringValues values) ? values.ToString() : "";
         if (response.StatusCode == HttpStatusCode.OK && CallContentType.TryAccept(type, out _))
@@ -45,7 +45,7 @@ internal static class CallStatus
         if (TryRead(response.Headers, out CallException? refusal) && refusal is not null)
             throw refusal;
         string reason = type.Length == 0 ? "malformed header: missing HTTP content-type" : $"transport: received unexpected content-type {GoText.Quote(type)}";
-        throw new CallException(FromHttp(response.StatusCode), string.Create(
+        throw new CallException(FromHttp(response.StatusCode, RepeatableMethods.Writes(path, request)), string.Create(
             CultureInfo.InvariantCulture, $"{UnexpectedHttp}: {(int)response.StatusCode} ({response.ReasonPhrase ?? response.StatusCode.ToString()}); {reason}"));
     }
 
@@ -143,13 +143,14 @@ internal static class CallStatus
         return true;
     }
 
-    /// <summary>A read learns that its path is forbidden or missing. For a write, the routing turns these codes into INTERNAL.</summary>
-    private static StatusCode FromHttp(HttpStatusCode status) => status switch
+    /// <summary>A read learns that its path is forbidden or missing. A write does not, because a gateway can forbid the answer after a member has applied it.</summary>
+    private static StatusCode FromHttp(HttpStatusCode status, bool writes) => status switch
     {
+        HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError => StatusCode.Unavailable,
+        _ when writes => StatusCode.Internal,
         HttpStatusCode.Unauthorized => StatusCode.Unauthenticated,
         HttpStatusCode.Forbidden => StatusCode.PermissionDenied,
         HttpStatusCode.NotFound => StatusCode.Unimplemented,
-        HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError => StatusCode.Unavailable,
         _ => StatusCode.Internal,
     };
 

@@ -26,7 +26,7 @@ public sealed partial class Channel : IPiecewiseInvoker
         try
         {
             response = await _http.SendAsync(Compose(method.Path, content, options, token), cancellation).ConfigureAwait(false);
-            CheckHead(response);
+            CheckHead(response, method.Path, request);
             ResponseBody body = new(this, response, await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false));
             await body.StartAsync(_options.ReceiveBytesMax, cancellation).ConfigureAwait(false);
             if (body.Length > ResponseBody.SmallBytesMax)

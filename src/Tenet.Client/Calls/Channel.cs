@@ -137,7 +137,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
                     using (stop.UnsafeRegister(static exchange => ((UnaryExchange)exchange!).Cancel(), exchange))
                         await exchange.EndAsync().ConfigureAwait(false);
                     ArrayPool<byte>.Shared.Return(frame);
-                    return await ReadOnlyMessageAsync(method, exchange, stop).ConfigureAwait(false);
+                    return await ReadOnlyMessageAsync(method, request, exchange, stop).ConfigureAwait(false);
                 }
                 catch (NotProcessedException)
                 {
@@ -150,7 +150,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
             if (options.RequiresLeader)
                 message.Headers.TryAddWithoutValidation(CallMetadata.RequireLeader.Key, CallMetadata.RequireLeader.Value);
             using HttpResponseMessage response = await _http.SendAsync(message, stop).ConfigureAwait(false);
-            CheckHead(response);
+            CheckHead(response, method.Path, request);
             using MessageReader reader = new(await response.Content.ReadAsStreamAsync(stop).ConfigureAwait(false), bytesMax);
             TResponse answer = await ReadOnlyMessageAsync(method, reader, response, stop).ConfigureAwait(false);
             // Only now has the transport certainly finished reading the frame.
@@ -219,10 +219,10 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     }
 
     /// <summary>Checks the headers of a response and throws if it is not gRPC.</summary>
-    internal void CheckHead(HttpResponseMessage response)
+    internal void CheckHead(HttpResponseMessage response, string path, object? request)
     {
         _hasAnswered = true;
-        CallStatus.CheckHead(response);
+        CallStatus.CheckHead(response, path, request);
     }
 
     private static TimeSpan? Bound(CallOptions options) => options.Timeout == Timeout.InfiniteTimeSpan ? null : options.Timeout;
@@ -254,13 +254,14 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         return connection.TryStart(RequestHeads.WithId(head, write, buffer), frame, bytesMax);
     }
 
-    private async ValueTask<TResponse> ReadOnlyMessageAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, UnaryExchange exchange, CancellationToken stop)
+    private async ValueTask<TResponse> ReadOnlyMessageAsync<TRequest, TResponse>(
+        ClientMethod<TRequest, TResponse> method, TRequest request, UnaryExchange exchange, CancellationToken stop)
         where TRequest : class
         where TResponse : class
     {
         using MessageReader reader = new(exchange.Body, exchange.BodyBytes, exchange.BytesMax);
         if (exchange.Response is not null)
-            CheckHead(exchange.Response);
+            CheckHead(exchange.Response, method.Path, request);
         return await ReadOnlyMessageAsync(method, reader, exchange.Response, stop).ConfigureAwait(false);
     }
 

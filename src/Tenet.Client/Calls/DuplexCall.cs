@@ -130,7 +130,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
             HttpResponseMessage response = await http.SendAsync(message, _stop.Token).ConfigureAwait(false);
             try
             {
-                _channel.CheckHead(response);
+                _channel.CheckHead(response, path: "", request: null);
                 return response;
             }
             catch

@@ -15,10 +15,6 @@ internal static class RetryDecision
         if (call.Sent == Sent.TicketQuestion)
             return WithoutTicket(state, call, failure);
 
-        // A gateway can forbid an answer after the member has applied the write, so its status must not read as a refusal.
-        if (call.Writes && failure is { Reason: Reason.NoGrpc, Code: not StatusCode.Internal })
-            failure = new CallException(StatusCode.Internal, failure.Message);
-
         // Unlike any other refusal of a repeat, this one holds for all attempts.
         if (state.IsOpen && failure.Reason == Reason.RefusedWhenApplied)
             return new(RetryMove.Fail, Counted(state) with { Doubt = null, MayHaveRun = false }, Reasons.RefusalIn(failure));

@@ -1,11 +1,10 @@
-using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
 
-namespace Tenet.Client.Routing;
+namespace Tenet.Client.Calls;
 
 /// <summary>The methods that are safe to execute twice, by the rules of etcd's own client (docs/spec/api.md, 11.1), and transactions and calls of Tenet's own that only read.</summary>
 internal static class RepeatableMethods
@@ -38,7 +37,7 @@ internal static class RepeatableMethods
     /// <summary>True if it matters to the caller whether the request was executed. A lease whose ID nobody has learned just expires.</summary>
     public static bool Writes(string path, object? request) => request switch
     {
-        null or RangeRequest or LeaderRequest or BackupStatusRequest => false,
+        null or RangeRequest or LeaderRequest or BackupStatusRequest or TicketRequest => false,
         LeaseGrantRequest { ID: not 0 } or LeaseRevokeRequest or MoveLeaderRequest or AlarmRequest { Action: not AlarmRequest.Types.AlarmAction.Get } => true,
         _ => !Contains(path, request),
     };
