@@ -131,7 +131,8 @@ public sealed class BalancerErrorTests
     {
         await using FakeServer server = await FakeServer.StartAsync(context => FailAsync(context, page));
         await using TenetClient client = new(server.Endpoint);
-        foreach (Task call in new Task[] { client.Watch.EventsAsync(KeyRange.Single("k")).FirstAsync().AsTask(), client.Locks.AcquireAsync("job") })
+        await using IAsyncEnumerator<WatchEvent> events = client.Watch.EventsAsync(KeyRange.Single("k")).GetAsyncEnumerator();
+        foreach (Task call in new Task[] { events.MoveNextAsync().AsTask(), client.Locks.AcquireAsync("job") })
             Assert.Contains("unexpected HTTP status", (await Assert.ThrowsAnyAsync<CallException>(() => call.WaitAsync(Eventually.Limit))).Message, StringComparison.Ordinal);
     }
 
