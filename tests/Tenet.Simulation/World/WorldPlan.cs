@@ -149,7 +149,7 @@ internal sealed record WorldPlan
         {
             Members = Math.Max(Members, 3),
             Faults = [.. Faults, FaultKind.Damage],
-            FaultPhase = FaultPhase + TimeSpan.FromSeconds(20),
+            FaultPhase = FaultPhase + TimeSpan.FromSeconds(30),
             MountTimeout = TimeSpan.FromSeconds(0.5 + 5 * random.NextDouble()),
             Settings = Settings.With(options),
         };
