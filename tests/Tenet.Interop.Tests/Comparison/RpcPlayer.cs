@@ -43,7 +43,7 @@ internal sealed class RpcPlayer(ServerProcess server, EtcdClient? through = null
         {
             try
             {
-                answers.Add(await PlayAsync(exchange));
+                answers.Add(await PlayAgainIfDroppedAsync(exchange));
             }
             catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
             {
@@ -53,6 +53,25 @@ internal sealed class RpcPlayer(ServerProcess server, EtcdClient? through = null
         }
 
         return answers;
+    }
+
+    /// <summary>
+    /// etcd 3.5 answers a membership change before its Raft knows that the change is applied. Raft drops the next one if it comes in between, and
+    /// that call gets no answer. Only etcd's own word for that excuses the silence.
+    /// </summary>
+    private async Task<string> PlayAgainIfDroppedAsync(Exchange exchange)
+    {
+        if (!server.Binary.IsEtcd35 || !exchange.Method.StartsWith("Cluster/", StringComparison.Ordinal))
+            return await PlayAsync(exchange);
+        int said = server.Log.Length;
+        try
+        {
+            return await PlayAsync(exchange);
+        }
+        catch (OperationCanceledException) when (server.Log.AsSpan(said).Contains("ignoring conf change", StringComparison.Ordinal))
+        {
+            return await PlayAsync(exchange);
+        }
     }
 
     private async Task<string> PlayAsync(Exchange exchange)

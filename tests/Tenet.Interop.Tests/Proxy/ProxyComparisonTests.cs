@@ -32,7 +32,7 @@ public sealed class ProxyComparisonTests(ITestOutputHelper output)
         {
             Task<List<string>> direct = new RpcPlayer(servers[0]).PlayAsync(script);
             Task<List<string>> ours = new RpcPlayer(servers[1], proxies[0].Client).PlayAsync(script);
-            Task<List<string>> etcds = besideEtcds ? PlayPatientlyAsync(new RpcPlayer(servers[2], proxies[1].Client), script) : direct;
+            Task<List<string>> etcds = besideEtcds ? PlayCarefullyAsync(new RpcPlayer(servers[2], proxies[1].Client), script) : direct;
             await Task.WhenAll(direct, ours, etcds);
             Report(script, direct.Result, ours.Result, etcds.Result);
         }
@@ -43,22 +43,12 @@ public sealed class ProxyComparisonTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Etcd's proxy leaves some callers without an answer, and ends at a transaction with an operation that is none.</summary>
-    private static async Task<List<string>> PlayPatientlyAsync(RpcPlayer player, IReadOnlyList<Exchange> script)
+    /// <summary>Etcd's proxy ends at a transaction with an operation that is none.</summary>
+    private static async Task<List<string>> PlayCarefullyAsync(RpcPlayer player, IReadOnlyList<Exchange> script)
     {
         List<string> answers = [];
         foreach (Exchange exchange in script)
-        {
-            try
-            {
-                answers.AddRange(exchange.Requests(player.Learned).OfType<TxnRequest>().Any(HoldsNothing) ? ["(the proxy ends)"] : await player.PlayAsync([exchange]));
-            }
-            catch (OperationCanceledException)
-            {
-                answers.Add("(no answer)");
-            }
-        }
-
+            answers.AddRange(exchange.Requests(player.Learned).OfType<TxnRequest>().Any(HoldsNothing) ? ["(the proxy ends)"] : await player.PlayAsync([exchange]));
         return answers;
     }
 
