@@ -99,12 +99,53 @@ public sealed class AuditTests
             member.Lines.Skip(1).Select(static line => $"{Fields(line, "method").Split('/')[^1]} {Fields(line.TryGetProperty("ops", out var ops) ? ops[0] : line, "key")}"));
     }
 
+    /// <summary>What the output has at the moment of an answer is what <c>kill -9</c> would leave.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_answer_leaves_before_its_line_is_written(bool isStrict)
+    {
+        await using GuardedMember member = await WithAsync(audit => Patient(audit) with { IsStrict = isStrict, ReadPrefixes = ["read"u8.ToArray()] });
+        (Route Route, IMessage Request)[] calls =
+        [
+            (Routes.Put, new PutRequest { Key = Bytes("key") }),
+            (Routes.Txn, new TxnRequest { Success = { new RequestOp { RequestPut = new() { Key = Bytes("key") } } } }),
+            (Routes.DeleteRange, new DeleteRangeRequest { Key = Bytes("key") }),
+            (Routes.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 }),
+            (Routes.Lock, new LockRequest { Name = Bytes("lock"), Lease = 7 }),
+            (Routes.LeaseRevoke, new LeaseRevokeRequest { ID = 7 }),
+            (Routes.RoleAdd, new AuthRoleAddRequest { Name = "role" }),
+            (Routes.Range, new RangeRequest { Key = Bytes("read") }),
+            (Routes.Snapshot, new SnapshotRequest()),
+        ];
+        foreach ((Route route, IMessage request) in calls)
+        {
+            await member.AdminAsync(route, request);
+            Assert.Equal($"{route.Path} ok", Fields(member.Lines[^1], "method outcome"));
+        }
+
+        using GrpcStream watch = await member.WatchAsync(token: null, "read");
+        Assert.Equal($"{Routes.Watch.Path} ok", Fields(member.Lines[^1], "method outcome"));
+    }
+
+    [Fact]
+    public async Task A_burst_beyond_the_queue_loses_no_line_while_the_output_works()
+    {
+        await using GuardedMember member = await WithAsync(static audit => Patient(audit) with { QueueBytes = 1024 });
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(async i =>
+        {
+            await member.PutAsync($"key {i}");
+            Assert.Contains($"\"key {i}\"", member.AuditText, StringComparison.Ordinal);
+        }));
+        Assert.Equal((100, 0), (Keys(member).Length, Lost(member)));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task While_the_disk_is_full_or_stalls_calls_go_on_and_each_is_written_once_or_counted_as_lost(bool stalls)
     {
-        await using GuardedMember member = await WithAsync(static audit => audit with { QueueBytes = 4096, WaitMax = TimeSpan.FromMilliseconds(200) });
+        await using GuardedMember member = await WithAsync(static audit => audit with { QueueBytes = 4096, AnswerWaitMax = TimeSpan.FromMilliseconds(200) });
         int written = 0;
         for (int outage = 1; outage <= 2; outage++)
         {
@@ -120,6 +161,7 @@ public sealed class AuditTests
         }
 
         Assert.Distinct(Keys(member));
+        Assert.Contains(member.Log.Entries, static line => line.Message.StartsWith("the audit log is blocked, so calls are answered before", StringComparison.Ordinal));
         Assert.InRange(Lost(member), 100, 199);
         Assert.Equal(Lost(member), Metric(member, "tenet_audit_lost_lines_total"));
     }
@@ -205,6 +247,9 @@ public sealed class AuditTests
     }
 
     private static Task<GuardedMember> WithAsync(Func<AuditOptions, AuditOptions> change) => StartAsync(configure: options => options with { Audit = change(options.Audit!) });
+
+    /// <summary>A busy machine must not look like a stalled disk.</summary>
+    private static AuditOptions Patient(AuditOptions audit) => audit with { WaitMax = TimeSpan.FromMinutes(1), AnswerWaitMax = TimeSpan.FromMinutes(1) };
 
     private static string Fields(JsonElement line, string names) => string.Join(' ', names.Split(' ').Select(name => line.GetProperty(name)));
 

@@ -23,6 +23,9 @@ internal static class PeerErrors
     /// <summary>A Raft snapshot has no index. No member sends that: find out what calls the peer port.</summary>
     public static EtcdError EmptySnapshot { get; } = new(StatusCode.Unknown, "the snapshot is empty");
 
+    /// <summary>The leader's snapshot has keys of etcd's API version 2, so the member stops. Delete them, or give them up with <c>--v2-deprecation=write-only-drop-data</c>.</summary>
+    public static EtcdError SnapshotHasV2Keys { get; } = new(StatusCode.FailedPrecondition, "the snapshot has keys of API version 2, which this member would drop");
+
     /// <summary>A database for a healing arrived when the member did not wait for one. It asks again if it needs one.</summary>
     public static EtcdError DatabaseNotRequested { get; } = new(StatusCode.Unknown, "this member has not asked for a database");
 

@@ -17,7 +17,7 @@ internal sealed class BodyLimit(Route route, Authorization access, FeatureHooks 
     public EtcdError TooLarge(CallContext context)
     {
         EtcdError refusal = DenialOf(context) ?? EtcdErrors.RequestTooLarge;
-        hooks.Calls?.Record(route, request: null, context, isAudited: true, response: null, refusal);
+        hooks.Calls?.RecordFailure(route, request: null, context, isAudited: true, refusal);
         return refusal;
     }
 

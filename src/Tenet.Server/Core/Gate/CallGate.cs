@@ -74,7 +74,10 @@ internal sealed class CallGate(
             // Not reached: the filter only records.
         }
 
-        hooks.Calls?.Record(route, request, context, isAudited, response: null, context.Account.ShedReason ?? context.Account.Failure);
+        if ((context.Account.ShedReason ?? context.Account.Failure) is { } error)
+            hooks.Calls?.RecordFailure(route, request, context, isAudited, error);
+        else if (isAudited)
+            await hooks.Calls!.RecordAnswerAsync(route, request, context, response: null);
     }
 
     /// <summary>Applies the row of a page, before its body is read.</summary>
@@ -154,16 +157,16 @@ internal sealed class CallGate(
                 throw requests.Stepped.Report((CorruptionException)failure);
             }
 
-            Answer<object> answer = answerOf(result);
-            hooks.Calls?.Record(route, request, context, isAudited, answer.Message, failure: null);
-            RequestStatistics.LogIfNotable(member, context, startedAt, request, answer, failure: null);
+            if (isAudited)
+                await hooks.Calls!.RecordAnswerAsync(route, request, context, answerOf(result).Message);
+            RequestStatistics.LogIfNotable(member, context, startedAt, request, answerOf(result), failure: null);
             return result;
         };
 
     /// <returns>False. As a filter it spares a second throw.</returns>
     private bool Record(Route route, IMessage? request, CallContext context, bool isAudited, Exception failure)
     {
-        hooks.Calls?.Record(route, request, context, isAudited, response: null, context.Account.ShedReason ?? ErrorOf(failure));
+        hooks.Calls?.RecordFailure(route, request, context, isAudited, context.Account.ShedReason ?? ErrorOf(failure));
         return false;
     }
 

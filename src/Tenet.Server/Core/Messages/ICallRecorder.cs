@@ -23,8 +23,11 @@ internal interface ICallRecorder
     /// <exception cref="RefusalException">The call must not run.</exception>
     ValueTask RecordBeforeAsync(Route route, IMessage? request, CallContext context);
 
-    /// <summary>A call has ended. This never waits.</summary>
-    void Record(Route route, IMessage? request, CallContext context, bool isAudited, object? response, EtcdError? failure);
+    /// <summary>A wanted call has succeeded. Its answer must not leave before this completes. It does not throw.</summary>
+    ValueTask RecordAnswerAsync(Route route, IMessage? request, CallContext context, object? response);
+
+    /// <summary>A call has failed. This never waits.</summary>
+    void RecordFailure(Route route, IMessage? request, CallContext context, bool isAudited, EtcdError failure);
 
     /// <returns>The refusal; null if the watcher may be created.</returns>
     ValueTask<EtcdError?> RecordWatcherAsync(WatchCreateRequest request, CallContext context, EtcdError? refusal);

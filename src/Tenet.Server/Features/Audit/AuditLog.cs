@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
@@ -13,6 +12,9 @@ namespace Tenet.Server.Features.Audit;
 /// The queue of the audit log, and the one thread that waits for its output. While the output fails or stalls, lines wait and are written later, each
 /// once. Those that find the queue full are counted, and a line in their place says how many they were.
 /// </summary>
+/// <remarks>
+/// An answer leaves only when the output has its line, so the end of the process cannot lose that. While the log <see cref="IsBlocked"/>, no answer waits.
+/// </remarks>
 internal sealed class AuditLog : IDisposable
 {
     /// <summary>The outcome of a call whose caller lacks the right to it.</summary>
@@ -27,7 +29,9 @@ internal sealed class AuditLog : IDisposable
     /// <summary>The version of the lines (docs/reference/audit-log.md, fields).</summary>
     private const int FormatVersion = 1;
 
-    /// <summary>After a write, lines gather for so long. A wake-up for each line would cost more CPU time than the line.</summary>
+    private const long Never = long.MaxValue;
+
+    /// <summary>After a write, lines that nobody waits for gather for so long. A wake-up for each line would cost more CPU time than the line.</summary>
     private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan RetryTime = TimeSpan.FromMilliseconds(250);
@@ -40,11 +44,14 @@ internal sealed class AuditLog : IDisposable
     private readonly Thread? _thread;
     private ArrayBufferWriter<byte> _queue = new();
     private TaskCompletionSource<bool>? _queueWritten;
+    private TaskCompletionSource<bool>? _batchWritten;
     private (long Lines, DateTimeOffset Since) _gap;
     private long _queuedLines;
     private long _lost;
     private long _unwritten;
-    private long _writingSince;
+    private long _queueSince = Never;
+    private long _batchSince = Never;
+    private bool _hasWarned;
     private bool _isIdle;
     private bool _isClosed;
     private volatile bool _isFailing;
@@ -61,10 +68,13 @@ internal sealed class AuditLog : IDisposable
 
     public AuditOptions Options { get; }
 
-    /// <summary>True while the output fails, or has not answered for <see cref="AuditOptions.WaitMax"/>.</summary>
-    public bool IsBlocked => _isFailing || (Volatile.Read(ref _writingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) > Options.WaitMax);
+    /// <summary>True while the output fails, or a line has waited for it longer than a call may.</summary>
+    public bool IsBlocked =>
+        _isFailing || (Math.Min(Volatile.Read(ref _queueSince), Volatile.Read(ref _batchSince)) is not Never and var since && _scheduler.Clock.GetElapsedTime(since) >= Patience);
 
     public long LostLines => Volatile.Read(ref _lost);
+
+    private TimeSpan Patience => Options.IsStrict ? Options.WaitMax : Options.AnswerWaitMax;
 
     private bool IsUrgent => _isClosed || _queueWritten is not null || _queue.WrittenCount > Options.QueueBytes / 16;
 
@@ -133,18 +143,32 @@ internal sealed class AuditLog : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="Write"/>, but a full queue costs the line only if the log is blocked.</summary>
+    /// <returns>False if the line must be offered again after <see cref="WrittenAsync"/>.</returns>
+    public bool Offer(ReadOnlySpan<byte> line)
+    {
+        lock (_lock)
+        {
+            if (_queuedLines > 0 && (long)_queue.WrittenCount + line.Length > Options.QueueBytes && !IsBlocked)
+                return false;
+            Write(line, isRefusal: false);
+            return true;
+        }
+    }
+
+    /// <summary>Completes when the output has all lines that were queued before, or when the log is blocked.</summary>
+    public async ValueTask WrittenAsync()
+    {
+        if (!await WaitForOutputAsync() && !Interlocked.Exchange(ref _hasWarned, true))
+            _log.Warn("the audit log is blocked, so calls are answered before their lines are written; a crash would lose those lines");
+    }
+
     /// <summary>Queues a line and waits until the output has it. A quarter of the queue is left for the lines that say how such calls ended.</summary>
     /// <returns>False if that cannot be done in time. The line may still be written later.</returns>
     public ValueTask<bool> WriteAsync(ReadOnlySpan<byte> line)
     {
         lock (_lock)
-        {
-            if (IsBlocked || !TryQueueNeedsLock(line, Options.QueueBytes / 4 * 3))
-                return new(false);
-            _queueWritten ??= new(_scheduler.HasThreads ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
-            Monitor.Pulse(_lock);
-            return WaitAsync(_queueWritten.Task);
-        }
+            return IsBlocked || !TryQueueNeedsLock(line, Options.QueueBytes / 4 * 3) ? new(false) : WaitForOutputAsync();
     }
 
     /// <summary>Writes what waits, and a last line. A log that lacks this line before the next start may have lost its end.</summary>
@@ -167,9 +191,23 @@ internal sealed class AuditLog : IDisposable
         Options.Close?.Invoke();
     }
 
+    private ValueTask<bool> WaitForOutputAsync()
+    {
+        lock (_lock)
+        {
+            bool isBlocked = IsBlocked;
+            if (isBlocked || (_queueSince, _batchSince) is (Never, Never))
+                return new(!isBlocked);
+            ref TaskCompletionSource<bool>? written = ref _queuedLines > 0 ? ref _queueWritten : ref _batchWritten;
+            written ??= new(_scheduler.HasThreads ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
+            Monitor.Pulse(_lock);
+            return WaitAsync(written.Task);
+        }
+    }
+
     private async ValueTask<bool> WaitAsync(Task<bool> written)
     {
-        await ((Task)written.WaitAsync(Options.WaitMax, _scheduler.Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await ((Task)written.WaitAsync(Patience, _scheduler.Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return written.IsCompleted && await written;
     }
 
@@ -178,7 +216,8 @@ internal sealed class AuditLog : IDisposable
         if (_isClosed || (long)_queue.WrittenCount + line.Length > bytesMax)
             return false;
         _queue.Write(line);
-        _queuedLines++;
+        if (_queuedLines++ == 0)
+            _queueSince = _scheduler.Clock.GetTimestamp();
         Interlocked.Increment(ref _unwritten);
 
         // A simulation has no thread that could wait for lines. There, the first line of a batch starts the writer.
@@ -230,17 +269,35 @@ internal sealed class AuditLog : IDisposable
 
     private void Run()
     {
-        for (ArrayBufferWriter<byte> batch = new(); Take(ref batch, out long lines, out TaskCompletionSource<bool>? written);)
+        for (ArrayBufferWriter<byte> batch = new(); Take(ref batch, out long lines);)
         {
             for (ReadOnlySpan<byte> rest = batch.WrittenSpan; !TryOutput(ref rest); Thread.Sleep(RetryTime))
-                written?.TrySetResult(false);
+                Release(isWritten: false);
             Interlocked.Add(ref _unwritten, -lines);
-            written?.TrySetResult(true);
+            Release(isWritten: true);
 
             // Buffers that grew while the output was blocked are given back.
             batch = batch.Capacity > Options.QueueBytes / 4 ? new() : batch;
             batch.ResetWrittenCount();
         }
+    }
+
+    /// <summary>Lets the calls go on that wait for the batch. If it has failed, those behind it wait in vain too.</summary>
+    private void Release(bool isWritten)
+    {
+        TaskCompletionSource<bool>? batch, queue = null;
+        lock (_lock)
+        {
+            (batch, _batchWritten) = (_batchWritten, null);
+            if (isWritten)
+                _batchSince = Never;
+            else
+                (queue, _queueWritten) = (_queueWritten, null);
+            _hasWarned &= IsBlocked;
+        }
+
+        batch?.TrySetResult(isWritten);
+        queue?.TrySetResult(false);
     }
 
     /// <summary>The log stays blocked, so its alert fires and strict mode refuses calls.</summary>
@@ -251,7 +308,7 @@ internal sealed class AuditLog : IDisposable
     }
 
     /// <summary>Waits for lines, and swaps the queue for the empty batch. False when the log is closed and all is written.</summary>
-    private bool Take(ref ArrayBufferWriter<byte> batch, out long lines, out TaskCompletionSource<bool>? written)
+    private bool Take(ref ArrayBufferWriter<byte> batch, out long lines)
     {
         long lost;
         lock (_lock)
@@ -264,7 +321,8 @@ internal sealed class AuditLog : IDisposable
             lost = _gap.Lines;
             MarkGapNeedsLock();
             (batch, _queue) = (_queue, batch);
-            (lines, written, _queuedLines, _queueWritten) = (_queuedLines, _queueWritten, 0, null);
+            (lines, _batchWritten, _batchSince) = (_queuedLines, _queueWritten, _queueSince);
+            (_queuedLines, _queueWritten, _queueSince) = (0, null, Never);
         }
 
         if (lost > 0)
@@ -281,7 +339,6 @@ internal sealed class AuditLog : IDisposable
             while (!rest.IsEmpty)
             {
                 int length = rest.Length <= PieceBytes ? rest.Length : PieceBytes + rest[PieceBytes..].IndexOf((byte)'\n') + 1;
-                Volatile.Write(ref _writingSince, Stopwatch.GetTimestamp());
                 Options.Output(rest[..length]);
                 rest = rest[length..];
             }
@@ -297,7 +354,6 @@ internal sealed class AuditLog : IDisposable
             _isFailing = true;
         }
 
-        Volatile.Write(ref _writingSince, 0);
         return !_isFailing;
     }
 }

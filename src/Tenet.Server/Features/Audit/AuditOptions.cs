@@ -22,6 +22,9 @@ internal sealed record AuditOptions(AuditOutput Output)
     /// <summary>The longest time that a strict call, or the stop of the member, waits for the output.</summary>
     public TimeSpan WaitMax { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>The longest time that an answer waits for its line outside strict mode.</summary>
+    public TimeSpan AnswerWaitMax { get; init; } = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Closes what <see cref="Opened"/> has opened.</summary>
     public Action? Close { get; private init; }
 

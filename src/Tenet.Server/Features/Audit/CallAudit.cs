@@ -51,22 +51,22 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
             throw LimitErrors.NotAudited.ToException();
     }
 
-    /// <summary>Records the end of a call, if it is audited or was denied. It never waits.</summary>
-    public void Record(Route route, IMessage? request, CallContext context, bool isAudited, object? response, EtcdError? failure)
+    /// <summary>Completes when the answer of an audited call may leave.</summary>
+    public async ValueTask RecordAnswerAsync(Route route, IMessage? request, CallContext context, object? response)
     {
-        if (!isAudited && (failure is null || !IsDenial(failure, context.Account)))
+        // The line is made again, so that a call which waits for the queue holds no copy of it.
+        while (!log.Offer(LineOf(route, request, context, "ok", response, failure: null)))
+            await log.WrittenAsync();
+        await log.WrittenAsync();
+    }
+
+    /// <summary>Records the failure of a call, if it is audited or was denied. It never waits.</summary>
+    public void RecordFailure(Route route, IMessage? request, CallContext context, bool isAudited, EtcdError failure)
+    {
+        if (!isAudited && !IsDenial(failure, context.Account))
             return;
-        CallAccount account = context.Account;
-        string outcome = OutcomeOf(route, request, account, failure);
-        AuditLine line = Begin(route, request, account, request is AuthenticateRequest login ? login.Name : UserOf(context), outcome);
-        if (failure is not null)
-            line.Text("error"u8, failure.Message);
-        if (RevisionOf(account, failure) is > 0 and var revision)
-            line.Json.WriteNumber("revision"u8, revision);
-        if (account.FirstWritten != account.Written && RevisionOf(account.FirstWritten) is { } first)
-            line.Json.WriteNumber("first_revision"u8, first);
-        AuditedRequest.Write(line, route, request, route.Path == Routes.Txn.Path || route.Path == Routes.DeleteRange.Path ? account.Written : response);
-        log.Write(line.End(), isRefusal: outcome == Denied);
+        string outcome = OutcomeOf(route, request, context.Account, failure);
+        log.Write(LineOf(route, request, context, outcome, response: null, failure), isRefusal: outcome == Denied);
     }
 
     /// <summary>Records the creation or refusal of a watcher.</summary>
@@ -82,6 +82,8 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         if (refusal is null && log.Options.IsStrict)
             return await log.WriteAsync(line.End()) ? null : LimitErrors.NotAudited;
         log.Write(line.End(), isRefusal: refusal is not null);
+        if (refusal is null)
+            await log.WrittenAsync();
         return refusal;
     }
 
@@ -115,10 +117,8 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     };
 
     /// <summary>Only an error that is known to mean "nothing has changed" counts as failed. With no space left, for example, a write is applied and then refused.</summary>
-    private string OutcomeOf(Route route, IMessage? request, CallAccount account, EtcdError? failure)
+    private string OutcomeOf(Route route, IMessage? request, CallAccount account, EtcdError failure)
     {
-        if (failure is null)
-            return "ok";
         if (IsDenial(failure, account))
             return Denied;
         bool changes = request is not null && ClassOf(route, request) is AuditClass.Write or AuditClass.Admin;
@@ -144,6 +144,20 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     /// <summary>A call may end, or be announced, before its service has asked who the caller is.</summary>
     private string? UserOf(CallContext context) =>
         context.Account.User ?? (access.IsOn && access.TryIdentify(context, out AuthIdentity who) ? who.User : null);
+
+    private ReadOnlySpan<byte> LineOf(Route route, IMessage? request, CallContext context, string outcome, object? response, EtcdError? failure)
+    {
+        CallAccount account = context.Account;
+        AuditLine line = Begin(route, request, account, request is AuthenticateRequest login ? login.Name : UserOf(context), outcome);
+        if (failure is not null)
+            line.Text("error"u8, failure.Message);
+        if (RevisionOf(account, failure) is > 0 and var revision)
+            line.Json.WriteNumber("revision"u8, revision);
+        if (account.FirstWritten != account.Written && RevisionOf(account.FirstWritten) is { } first)
+            line.Json.WriteNumber("first_revision"u8, first);
+        AuditedRequest.Write(line, route, request, route.Path == Routes.Txn.Path || route.Path == Routes.DeleteRange.Path ? account.Written : response);
+        return line.End();
+    }
 
     private AuditLine Begin(Route route, IMessage? request, CallAccount account, string? user, string outcome)
     {
