@@ -21,7 +21,7 @@ public sealed class SettingCoverageTests
         ("All simulated members have one version. The tests of upgrades run real releases.", "ClusterVersion DowngradeCheckTime"),
         ("This mode acts every five minutes, which is longer than a run.", "AutoCompactionRevisions"),
         ("It is always short, so that a run sees it act many times.", "WatchProgressNotifyInterval"),
-        ("It concerns only a directory that etcd wrote.", "DropsV2Keys"),
+        ("It concerns only data that etcd wrote.", "DropsV2Keys"),
         ("It has no effect.", "LeaseCheckpointPersist"),
         ("It decides only about log lines and statistics.", "WarningApplyDuration WarningUnaryRequestDuration"),
         ("It acts in the kernel or in gRPC's health service, which are not simulated.", "MemoryLock StopServingOnDefragmentation"),

@@ -210,9 +210,29 @@ def v2_keys_are_dropped_only_on_request():
     has_first_key(1)
 
 
+def a_joining_member_drops_v2_keys_only_on_request():
+    start(1, NEW, "--enable-v2", size=1)
+    serves(1)
+    HTTP.open(urllib.request.Request(client_url(1) + "/v2/keys/_hidden", b"value=1", method="PUT"))
+    stop(1)
+    start(1, NEW, "--snapshot-count=1000", "--unsafe-no-fsync", size=1)
+    # The leader keeps 5,000 entries. Beyond them, it must send a snapshot.
+    serves(*[1] * 6200)
+    # The cluster has no quorum without this voter, and must get it back.
+    until("n2 is added", lambda: call(1, "cluster/member/add", {"peerURLs": [peer_url(2)]}))
+    for _ in range(2):
+        start(2, TENET, "--initial-cluster-state=existing", size=2)
+        refuses(2, "keys of etcd's API version 2")
+    start(2, TENET, "--initial-cluster-state=existing", "--v2-deprecation=write-only-drop-data", size=2)
+    has_first_key(2)
+    stop(2)
+    start(2, TENET, size=2)
+    serves(1, 2)
+
+
 STORIES = [one_member_is_replaced, it_joins, it_founds_last, it_founds_first, it_starts_first_in_a_stopped_cluster,
            a_stopped_cluster_moves_and_one_member_comes_back_old, a_single_member_moves, a_snapshot_moves_while_its_cluster_runs,
-           v2_keys_are_dropped_only_on_request]
+           v2_keys_are_dropped_only_on_request, a_joining_member_drops_v2_keys_only_on_request]
 
 
 def tell(name):

@@ -116,7 +116,7 @@ internal static class FlagTable
             "Length of history to keep when compacting automatically: a duration such as 5m (a bare number means hours), or a number of revisions. 0 disables automatic compaction.")
             { Unit = TimeSpan.FromHours(1) },
         new("v2-deprecation", Choice, "write-only",
-            "A member refuses a directory of etcd that has keys of API version 2. With write-only-skip-check, write-only-drop-data or gone, it drops them.")
+            "A member refuses keys of API version 2, in a directory of etcd or in a leader's snapshot. With write-only-skip-check, write-only-drop-data or gone, it drops them.")
             { Choices = ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"] },
     ];
 
@@ -211,7 +211,7 @@ internal static class FlagTable
             { InsteadInHost = UseLogging },
         new("audit-log", Text, "", "File, or stdout, for the audit log: a JSON line for each write, administrative call, login, denial, snapshot and read of the archive."),
         new("audit-log-reads", Text, "", "Comma-separated key prefixes whose reads and watches are audited too; * for all keys.") { Shape = FlagShape.List },
-        new("audit-log-strict", Switch, "false", "Record each audited call before it runs, and refuse it if that fails. Logins, keep-alives and health checks never wait."),
+        new("audit-log-strict", Switch, "false", "Record each audited call before it runs, and refuse it if that fails. Logins, keep-alives and health checks are never refused."),
         new("audit-log-rotation-config-json", Text, """{"maxsize": 100, "maxbackups": 10}""", "Rotation of the audit log, with the keys of --log-rotation-config-json."),
     ];
 

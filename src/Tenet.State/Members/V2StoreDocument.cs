@@ -12,6 +12,9 @@ namespace Tenet.State.Members;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class V2StoreDocument
 {
+    /// <summary>Each directory of a v2 key takes two levels. This is the limit of Go's reader.</summary>
+    private static readonly JsonDocumentOptions Nested = new() { MaxDepth = 10_000 };
+
     /// <summary>Creates the document for a membership.</summary>
     public static byte[] Write(ClusterView cluster)
     {
@@ -42,7 +45,7 @@ public static class V2StoreDocument
     {
         try
         {
-            using JsonDocument json = JsonDocument.Parse(document);
+            using JsonDocument json = JsonDocument.Parse(document, Nested);
             JsonElement cluster = json.RootElement.GetProperty("Root").GetProperty("Children").GetProperty("0");
             List<ClusterMember> members = new();
             foreach (JsonProperty member in Children(cluster, "members"))
@@ -66,7 +69,7 @@ public static class V2StoreDocument
     {
         try
         {
-            using JsonDocument json = JsonDocument.Parse(document);
+            using JsonDocument json = JsonDocument.Parse(document, Nested);
             return json.RootElement.GetProperty("Root").GetProperty("Children").GetProperty("1").GetProperty("Children").EnumerateObject().MoveNext();
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException or KeyNotFoundException)

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json.Nodes;
 using Tenet.Foundation.Randomness;
 using Tenet.Server.Tests.SelfHealing;
 using Tenet.Server.Tests.Support;
@@ -71,12 +73,45 @@ public sealed class SnapshotTests
         Assert.DoesNotContain(follower.Disk.List("/data/member/snap"), static name => name.EndsWith(".snap.db", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100)]
+    public void A_snapshot_with_keys_of_version_2_stops_the_member_until_it_is_told_to_drop_them(int directories)
+    {
+        TestCluster cluster = TestCluster.Started(configure: ShortLog);
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest follower) = LeaveBehind(cluster);
+        cluster.Network.RewritesDocuments = document =>
+        {
+            JsonNode store = JsonNode.Parse(document.Span)!;
+            store["Root"]!["Children"]!["1"]!["Children"] = "KEYS";
+            string keys = Enumerable.Range(0, directories).Aggregate("null", static (inner, _) => $$"""{"a":{"Children":{{inner}} } }""");
+            return Encoding.UTF8.GetBytes(store.ToJsonString().Replace("\"KEYS\"", keys, StringComparison.Ordinal));
+        };
+        for (int start = 0; start < 2; start++)
+        {
+            follower.Start();
+            cluster.RunUntil(() => !follower.IsRunning);
+            Assert.EndsWith("start it with --v2-deprecation=write-only-drop-data", follower.Failure?.Message, StringComparison.Ordinal);
+            cluster.Put(leader, "meanwhile", "served");
+        }
+
+        Assert.Equal(0, cluster.Network.SnapshotsDelivered);
+        foreach (bool drops in (bool[])[true, false])
+        {
+            follower.Options = follower.Options with { DropsV2Keys = drops };
+            follower.Start();
+            cluster.Settle();
+            Assert.Equal("served", cluster.Get(follower, "meanwhile", serializable: true));
+            follower.Stop();
+        }
+    }
+
     [Fact]
     public void A_snapshot_without_a_version_2_store_is_taken_and_started_from()
     {
         TestCluster cluster = TestCluster.Started(configure: ShortLog);
         (ClusterMemberUnderTest leader, ClusterMemberUnderTest follower) = LeaveBehind(cluster);
-        cluster.Network.LeavesDocumentsOut = true;
+        cluster.Network.RewritesDocuments = static _ => default;
         follower.Start();
         cluster.RunUntil(() => follower.Log.Has("applied snapshot"));
         follower.CutPower(new SeededRandom(5));

@@ -33,8 +33,8 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Snapshots wait for <see cref="DeliverSnapshots"/>.</summary>
     public bool HoldsSnapshots { get; set; }
 
-    /// <summary>Snapshots go without the membership as a version 2 store, as leaders of etcd from 3.8 on send them.</summary>
-    public bool LeavesDocumentsOut { get; set; }
+    /// <summary>Changes the version 2 store of snapshots, to what a leader of etcd would send.</summary>
+    public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? RewritesDocuments { get; set; }
 
     /// <summary>What the other members can do for one that heals.</summary>
     public PeerKind Kind { get; set; } = PeerKind.Tenet;
@@ -153,8 +153,8 @@ internal sealed class TestNetwork(TimeProvider clock)
     private bool Copy(OutgoingSnapshot snapshot, IPeerService receiver)
     {
         InstallSnapshot message = snapshot.Message;
-        if (LeavesDocumentsOut)
-            message = message with { Snapshot = new Snapshot(message.Snapshot.Index, message.Snapshot.Term, message.Snapshot.ConfState, default) };
+        if (RewritesDocuments is { } rewrite)
+            message = message with { Snapshot = new Snapshot(message.Snapshot.Index, message.Snapshot.Term, message.Snapshot.ConfState, rewrite(message.Snapshot.Data)) };
         using IncomingSnapshot incoming = receiver.Receive(message);
         var buffer = new byte[10_000];
         for (int read = snapshot.Image.Read(buffer); read > 0; read = snapshot.Image.Read(buffer))

@@ -3,7 +3,6 @@ using Tenet.Raft;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.State.Apply;
-using Tenet.State.Members;
 
 namespace Tenet.Server.Apply;
 
@@ -30,8 +29,6 @@ internal sealed partial class ApplyLoop
             new LogField("current-applied-index", _state.AppliedIndex),
             new LogField("incoming-leader-snapshot-index", snapshot.Index),
             new LogField("incoming-leader-snapshot-term", snapshot.Term));
-        if (V2StoreDocument.HasKeys(snapshot.Data))
-            _environment.Log.Warn("the leader has keys of API version 2, which this member drops. Copy them to v3 before the last etcd leaves the cluster (docs/migration.md)");
         ApplyEffects? effects = _installer.Install(snapshot, _state.Lead);
         if (effects is not null)
             _schedule.Reset();

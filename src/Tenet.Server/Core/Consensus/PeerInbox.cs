@@ -38,7 +38,7 @@ internal sealed class PeerInbox(
     }
 
     /// <summary>Begins to receive a snapshot.</summary>
-    /// <exception cref="RefusalException">It is not for this member, or too many arrive.</exception>
+    /// <exception cref="RefusalException">It is not for this member, it has keys of API version 2, or too many arrive.</exception>
     /// <exception cref="IOException">Writing to the disk failed.</exception>
     public IncomingSnapshot Receive(InstallSnapshot message)
     {
@@ -48,6 +48,8 @@ internal sealed class PeerInbox(
             throw PeerErrors.EmptySnapshot.ToException();
         if (IsRequested(message) && !healing.Database.IsAwaited)
             throw PeerErrors.DatabaseNotRequested.ToException();
+        if (V2StoreDocument.HasKeys(message.Snapshot.Data))
+            RefuseV2Keys();
         if (Interlocked.Increment(ref _receiving) > ReceivingMax)
         {
             Interlocked.Decrement(ref _receiving);
@@ -85,6 +87,24 @@ internal sealed class PeerInbox(
 
     /// <summary>A database that the healing has asked for has no term: it may come from any member, and Raft does not see it.</summary>
     private static bool IsRequested(InstallSnapshot message) => message.Term == 0;
+
+    /// <summary>
+    /// This member's next Raft snapshot would drop the keys, and so would each etcd that gets it. Neither Raft nor the disk has seen the leader's snapshot
+    /// yet, so the member stops like one that is down, and the leader sends it again after the next start.
+    /// </summary>
+    private void RefuseV2Keys()
+    {
+        if (member.Options.DropsV2Keys)
+        {
+            member.Log.Warn("the leader has keys of API version 2, which this member drops because of --v2-deprecation");
+            return;
+        }
+
+        state.BackgroundFailure = new MemberStartException(
+            "the leader has keys of etcd's API version 2, which Tenet would drop. Follow \"v2 data\" in docs/migration.md, and start Tenet again. "
+            + "If nobody needs them, start it with --v2-deprecation=write-only-drop-data");
+        throw PeerErrors.SnapshotHasV2Keys.ToException();
+    }
 
     private void Post(InstallSnapshot message, ReceivedDatabase database)
     {

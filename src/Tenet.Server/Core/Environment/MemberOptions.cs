@@ -182,7 +182,7 @@ public sealed record MemberOptions
     /// <summary>The cluster version that the operator wants, as major.minor.0; null if none was given (docs/adr/0013).</summary>
     internal Version? ClusterVersion { get; init; }
 
-    /// <summary>True if the operator gives up the keys of API version 2 in a directory of etcd.</summary>
+    /// <summary>True if the operator gives up the keys of API version 2 in a directory of etcd, or in a leader's snapshot.</summary>
     internal bool DropsV2Keys { get; init; }
 
     /// <summary>Whether a leader is replaced at once if its process ends or its disk stalls. Simulations turn it off to compare the outcomes.</summary>
