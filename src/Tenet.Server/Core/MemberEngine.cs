@@ -74,7 +74,7 @@ internal sealed class MemberEngine
             member, Environment, State, Healing, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), notes, recovered.SnapshotFiles, recovered.Snapshot);
         SnapshotDispatch dispatch = new(member, Healing, Environment.Peers, Requests, _inboxes.Consensus);
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes, Hooks);
-        StateGauges.Register(member, State, Data, Requests.Pending);
+        StateGauges.Register(member, State, Data, Space, Requests.Pending);
         AbsentParts.Register(member.Metrics.Registry);
         Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
         Votes = new VoteRule(member, State, Healing, Witnesses, Histories, Data.Members);

@@ -9,7 +9,7 @@ namespace Tenet.Server;
 /// <summary>Metrics that are read from the member's state at each scrape (docs/spec/api.md, 7).</summary>
 internal static class StateGauges
 {
-    public static void Register(LocalMember member, EngineState state, MemberData data, PendingRequests pending)
+    public static void Register(LocalMember member, EngineState state, MemberData data, SpaceMeter space, PendingRequests pending)
     {
         MetricRegistry registry = member.Metrics.Registry;
         registry.Gauge("etcd_server_has_leader", "1 while a leader is known.", () => state.Lead != 0 ? 1 : 0);
@@ -25,7 +25,10 @@ internal static class StateGauges
             "etcd_server_quota_backend_bytes",
             "Size of the backend at which writes are refused.",
             () => member.Options.QuotaBackendBytes == 0 ? State.Apply.Quota.DefaultBytes : member.Options.QuotaBackendBytes);
-        registry.Gauge("tenet_quota_used_bytes", "What counts towards the quota: the size of the backend, or with --quota-mode=in-use without free pages.", () => data.Quota.UsedBytes);
+        registry.Gauge(
+            "tenet_quota_used_bytes",
+            "What counts towards the quota: the size of the backend, or with --quota-mode=in-use without free pages. With upkeep also without the history, which gives way to writes.",
+            () => space.FirmQuotaBytes);
         registry.Gauges("etcd_server_id", "1 for this member's id, in hexadecimal.", "server_id").With(member.MemberId.ToString()).Set(1);
         registry.Gauges("etcd_server_version", "1 for the version of this server.", "server_version").With(MemberOptions.ServerVersion).Set(1);
         registry.Gauges("tenet_build_info", "1 for Tenet's own version, the version of etcd that it speaks, and the commit.", "version", "etcd_version", "commit")

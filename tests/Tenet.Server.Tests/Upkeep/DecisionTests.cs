@@ -17,8 +17,9 @@ public sealed class DecisionTests
         foreach (HistoryLimit limit in decision.Limits.Where(static limit => limit.Used >= limit.Target))
         {
             SpaceLimit advice = new LimitAdvice(decision, limit).ToMessage();
-            UpkeepDecision awaited = new(decision.Facts with { Waits = [new(limit.Name)] });
-            Assert.True(advice.Steps.Count > 0 || awaited.Frees(limit.Name), $"{advice} {decision.Facts}");
+            UpkeepDecision awaited = new(decision.Facts with { Waits = [new(limit.Name, limit.Name == SpaceLimits.Disk ? long.MaxValue : limit.Limit)] });
+            bool endsAlarm = limit.Name == SpaceLimits.Quota && limit.Used < limit.Limit && decision.HasQuotaForWrites;
+            Assert.True(advice.Steps.Count > 0 || awaited.Frees(limit.Name) || endsAlarm, $"{advice} {decision.Facts}");
         }
     });
 
@@ -27,7 +28,7 @@ public sealed class DecisionTests
     {
         SpaceParts pages = decision.Facts.Pages;
         long write = Size / 100 * 99 - (pages.Used - pages.History);
-        SpaceFacts facts = decision.Facts with { WriteBytesMax = write, Waits = [new(SpaceLimits.Quota, QuotaBytes: write)] };
+        SpaceFacts facts = decision.Facts with { WriteBytesMax = write, Waits = [new(SpaceLimits.Quota, Size - write)] };
         if (facts is { HasUpkeep: true, HasAlarm: false } && write > 0 && pages.Used + write >= Size)
             Assert.True(new UpkeepDecision(facts).Frees(SpaceLimits.Quota), facts.ToString());
     });
@@ -38,7 +39,7 @@ public sealed class DecisionTests
         SpaceFacts facts = decision.Facts;
         SpaceFacts dense = facts with { Pages = new(facts.Pages.Used), Memory = new(facts.Memory.Used), FileBytes = facts.Pages.Used };
         foreach (UpkeepDecision idle in (UpkeepDecision[])[new(facts with { IsDamaged = true }), new(dense)])
-            Assert.True(idle.Defragmentation is null && !idle.Excesses.Any(), idle.Facts.ToString());
+            Assert.True(idle.Defragmentation is null && !idle.Cuts.Any(), idle.Facts.ToString());
     });
 
     [Fact]
@@ -51,7 +52,19 @@ public sealed class DecisionTests
 
     [Fact]
     public void A_disk_that_others_fill_costs_no_history_while_nobody_writes() => ForAll(static decision =>
-        Assert.DoesNotContain(new UpkeepDecision(decision.Facts with { HasOwnAlarm = false }).Excesses, static limit => limit.Name == SpaceLimits.Disk));
+        Assert.DoesNotContain(new UpkeepDecision(decision.Facts with { HasOwnAlarm = false }).Cuts, static cut => cut.Limit.Name == SpaceLimits.Disk));
+
+    [Fact]
+    public void No_quota_and_no_memory_takes_the_latest_revision_unless_a_write_waits() => ForAll(static decision =>
+        Assert.DoesNotContain(decision.Cuts, static cut => cut.Limit.Name != SpaceLimits.Disk && cut.Spared <= 0));
+
+    [Fact]
+    public void A_write_that_cannot_fit_beside_the_live_data_costs_no_history() => ForAll(static decision =>
+    {
+        SpaceParts pages = decision.Facts.Pages;
+        UpkeepDecision awaited = new(decision.Facts with { Waits = [new(SpaceLimits.Quota, pages.Used - pages.History)] });
+        Assert.Equal(0, awaited.Limits.Single(static limit => limit.Name == SpaceLimits.Quota).Shortage);
+    });
 
     [Fact]
     public void No_deletion_is_advised_for_a_disk_that_other_files_fill() => ForAll(static decision =>

@@ -67,6 +67,97 @@ public sealed class UpkeepTests
     }
 
     [Theory]
+    [InlineData(60)]
+    [InlineData(93)]
+    [InlineData(96)]
+    public void A_deletion_stays_while_nobody_writes_and_while_writes_fit(int livePercent)
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        Import(member, livePercent, 20_000, static number => $"a{number}");
+        long deletion = DeleteRange(member, "a", "b");
+        member.RunFor(10 * Second);
+        for (; DataOf(member).Quota.UsedBytes < QuotaBytes * 0.97; member.RunFor(Second / 5))
+            member.Put("k", Value[..(Value.Length / 2)]);
+        member.RunFor(10 * Second);
+        Assert.Equal(-1, DataOf(member).Store.CompactRevision);
+        Assert.False(member.Run(member.Member.CallAsync(Routes.Space, new(), member.Call)).Decision.Limits[0].IsNear);
+
+        Fill(member, 20);
+        Assert.True(DataOf(member).Store.CompactRevision >= deletion);
+        Assert.False(member.Log.Has("alarm raised"));
+    }
+
+    [Fact]
+    public void A_deletion_ends_the_alarm_and_can_still_be_undone()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        Assert.Throws<RefusalException>(() => Import(member, 200, 20_000, static number => $"a{number}"));
+        long deletion = DeleteRange(member, "a", "b");
+        member.RunFor(10 * Second);
+        Assert.Empty(DataOf(member).Alarms.All);
+        Assert.Single(member.Range(new() { Key = ByteString.CopyFromUtf8("a0"), Revision = deletion - 1 }).Kvs);
+        Fill(member, 5);
+    }
+
+    [Fact]
+    public void A_write_that_needs_space_takes_the_oldest_history_and_no_more_than_it_needs()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        Fill(member, 30);
+        member.Put("mistake", Value);
+        long deletion = DeleteRange(member, "m", "n");
+        Import(member, 94, 20_000, static number => $"a{number}");
+        member.Put("large", new string('v', 10 * Value.Length));
+        member.RunFor(10 * Second);
+        Assert.InRange(DataOf(member).Store.CompactRevision, 3, 20);
+        Assert.Single(member.Range(new() { Key = ByteString.CopyFromUtf8("mistake"), Revision = deletion - 1 }).Kvs);
+    }
+
+    [Fact]
+    public void Writers_that_overrun_the_quota_together_raise_no_alarm()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        for (int round = 0; round < 20; round++)
+            member.Run(Task.WhenAll(Enumerable.Range(0, 16).Select(_ => member.Member.Kv.Put(TestMember.PutRequest("k", Value), new TestCall()).AsTask())));
+        Assert.False(member.Log.Has("alarm raised"));
+    }
+
+    [Fact]
+    public void A_follower_with_a_smaller_quota_frees_it_for_writes_that_it_has_not_admitted()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => Kept(TimeSpan.FromDays(1))(options) with { QuotaBackendBytes = 0 });
+        ClusterMemberUnderTest small = cluster.FollowerOf(cluster.Leader);
+        small.Stop();
+        small.Options = small.Options with { QuotaBackendBytes = QuotaBytes };
+        small.Start();
+        for (int i = 0; i < 150; i++)
+        {
+            cluster.Put(cluster.Leader, "k", Value);
+            cluster.RunFor(Second / 10);
+        }
+
+        Assert.InRange(small.Running.Engine.Data.Quota.UsedBytes, QuotaBytes * 0.75, QuotaBytes * 1.02);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void After_an_hour_history_goes_down_to_its_level_but_not_beyond_a_deletion_that_no_write_follows()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        Fill(member, 12);
+        Import(member, 90, 20_000, static number => $"a{number}");
+        long deletion = DeleteRange(member, "a", "b");
+        member.RunFor(TimeSpan.FromMinutes(59));
+        Assert.Equal(-1, DataOf(member).Store.CompactRevision);
+        member.RunFor(TimeSpan.FromMinutes(7));
+        Assert.InRange(DataOf(member).Store.CompactRevision, 12, deletion - 1);
+
+        Fill(member, 12);
+        member.RunFor(10 * Second);
+        Assert.Equal(deletion, DataOf(member).Store.CompactRevision);
+    }
+
+    [Theory]
     [Trait("Run", "Long")]
     [InlineData(76, 3_000)]
     [InlineData(84, 3_000)]

@@ -99,11 +99,12 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     }
 
     /// <summary>
-    /// Answers a write that has exceeded the quota, after the alarm has been raised, so that no further write gets through in between.
+    /// Answers a write that has exceeded the quota, after the alarm has been raised, so that no further write gets through in between. With
+    /// upkeep, the admission keeps the next write out, and raises the alarm only if no compaction helps.
     /// </summary>
     public async Task AnswerOverQuotaAsync(PendingRequest waiter, ApplyOutcome result)
     {
-        if (!alarms.IsRaised(AlarmType.Nospace))
+        if (!member.Options.Upkeep && !alarms.IsRaised(AlarmType.Nospace))
             await RaiseNoSpace();
         waiter.Complete(result);
     }

@@ -65,12 +65,12 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
     {
         (StateMemory memory, DiskSpace disk) = (data.Memory, meter.Disk);
         if (!data.Quota.Allows(cost.QuotaBytes))
-            return new(EtcdErrors.NoSpace, new(SpaceLimits.Quota, QuotaBytes: cost.QuotaBytes));
+            return new(EtcdErrors.NoSpace, new(SpaceLimits.Quota, data.Quota.Bytes - cost.QuotaBytes));
 
         // Kubernetes compacts only after this write, which makes it a step that helps.
         bool helps = AnnouncesCompaction(request.Txn);
         if (helps ? memory.Bytes > memory.Plan.StateBytesCeiling + memory.Plan.DeletionReserve / 2 : memory.IsFull)
-            return new(LimitErrors.StateIsFull, new(SpaceLimits.Memory));
+            return new(LimitErrors.StateIsFull, new(SpaceLimits.Memory, memory.Plan.StateBytesMax));
         if (memory.FullLease is not 0 and long lease && (request.Put?.Lease == lease || PutsOn(lease, request.Txn)))
             return new(LimitErrors.LeaseIsFull);
         long used = UsedDiskBytes;
@@ -100,10 +100,10 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
             return new(cost.DeletedKeys > 1 ? LimitErrors.TooLargeToApply : LimitErrors.DiskIsFull);
         memoryLeft = SpareMemory(plan, memory, facts.Memory.History) - cost.MemoryBytes;
         if (memoryLeft < 0)
-            return new(LimitErrors.CompactFirst, new(SpaceLimits.Memory, IsDeletion: true));
+            return new(LimitErrors.CompactFirst, new(SpaceLimits.Memory, facts.Memory.Used + memoryLeft, IsDeletion: true));
         if (elsewhere is not null)
             return new(null, null, memoryLeft, diskLeft);
         diskLeft = SpareDisk(disk, pages, facts.Pages.History) - cost.DiskBytes;
-        return diskLeft < 0 ? new(LimitErrors.CompactFirst, new(SpaceLimits.Disk, IsDeletion: true)) : new(null, null, memoryLeft, diskLeft);
+        return diskLeft < 0 ? new(LimitErrors.CompactFirst, new(SpaceLimits.Disk, facts.Pages.Used + diskLeft, IsDeletion: true)) : new(null, null, memoryLeft, diskLeft);
     }
 }

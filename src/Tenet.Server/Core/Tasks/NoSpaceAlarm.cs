@@ -72,7 +72,7 @@ internal sealed class NoSpaceAlarm(LocalMember member, IEngineView state, Member
         if (isOwn && mark.IsSet)
             return HasDisk;
         bool mayEnd = isOwn || data.Members.Current.WasRemoved(alarm.MemberId) ? CountsUse : IsAbsent(alarm) && member.Now - _absentSince >= AbsenceMin;
-        return mayEnd && data.Quota.HasSpace && HasDisk;
+        return mayEnd && (data.Quota.HasSpace || meter.Decide().HasQuotaForWrites) && HasDisk;
     }
 
     private bool IsAbsent(Alarm alarm) => state.IsLeader && state.Fitness.Connections.Any(peer => peer.Id == alarm.MemberId && peer.Ways == Dialled.Neither);

@@ -20,6 +20,8 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
 
     private double NearBytes => limit.Limit * (limit.Name == SpaceLimits.Memory ? MemoryFillMax : CommonFindings.FillMax);
 
+    private bool IsFull => limit.IsFull && !decision.YieldsToWrites(limit);
+
     private bool HasHistory => limit.History > limit.Limit / 100;
 
     private bool CanDefragment => limit.Name != SpaceLimits.Memory && decision.FitsCopy(Facts.HasUpkeep ? 0 : limit.History);
@@ -41,7 +43,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
 
     public SpaceLimit ToMessage()
     {
-        bool isNear = limit.IsFull || limit.Used >= NearBytes;
+        bool isNear = IsFull || decision.FirmBytes(limit) >= NearBytes;
         (string? Step, string Text)[] advice = isNear || IsAlarmed ? Advice() : [];
         return new()
         {
@@ -53,7 +55,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
             LeaseBytes = limit.Parts.Leases,
             UserBytes = limit.Parts.Users,
             IsNear = isNear,
-            IsFull = limit.IsFull,
+            IsFull = IsFull,
             Steps = { advice.Select(static one => one.Step).OfType<string>() },
             Summary = string.Join(' ', advice.Select(static one => one.Text)),
             AdvisedBytes = AdvisedBytes(),
@@ -77,7 +79,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         // Nobody is told to delete data that takes less than other files, or to give up history while writes go on.
         if (IsFilledByOthers)
             return [.. Facts.DiskStanding == DiskStanding.FullAlone ? [] : chores, (SpaceSteps.Raise, OtherFiles)];
-        if (left < NearBytes && (!limit.IsFull || chores.Length > 0))
+        if (left < NearBytes && (!IsFull || chores.Length > 0))
             return [.. chores, .. ForLargeWrites(limit.Limit - left)];
 
         // Nor data that takes little.
@@ -125,7 +127,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
             yield return (null, "Upkeep compacts the history as writes need its space.");
         if (decision.DefragmentationFor(limit) is { } due)
             yield return (null, due.Obstacle is null ? $"Upkeep defragments, because {due.Reason}." : $"Upkeep would defragment, but {due.Obstacle}.");
-        else if (HasGaps && CanDefragment && !limit.IsFull)
+        else if (HasGaps && CanDefragment && !IsFull)
             yield return (null, "Upkeep defragments before writes are refused.");
     }
 

@@ -64,5 +64,8 @@ internal sealed record SpaceFacts
 /// <param name="Users">Users and roles.</param>
 internal readonly record struct SpaceParts(long Used, long History = 0, long Gaps = 0, long Leases = 0, long Users = 0);
 
-/// <summary>A kind of write that does not fit a limit. One that waits for the quota has its size.</summary>
-internal readonly record struct SpaceWait(string Limit, bool IsDeletion = false, long QuotaBytes = 0);
+/// <summary>A kind of write that does not fit a limit.</summary>
+/// <param name="Limit">The limit.</param>
+/// <param name="FitsBelow">The use of the limit that lets it through, if that is known.</param>
+/// <param name="IsDeletion">True if it adds no data.</param>
+internal readonly record struct SpaceWait(string Limit, long FitsBelow = long.MaxValue, bool IsDeletion = false);

@@ -63,6 +63,9 @@ internal sealed class SpaceMeter(LocalMember member, IEngineView state, MemberDa
     /// <summary>What a compaction has kept, and cannot free before the next write. It must not keep that write out.</summary>
     public long ExemptPageBytes => data.Store.IsFullyCompacted ? PagesOf(data.Store.KeptDeletions()) : 0;
 
+    /// <summary>The part of the quota that writes cannot get without a person.</summary>
+    public long FirmQuotaBytes => Math.Max(0, data.Quota.UsedBytes - (HasUpkeep && !IsDamaged ? Decide().Facts.Pages.History : 0));
+
     /// <summary>What writes wait for at this moment.</summary>
     public SpaceWait[] Waits
     {

@@ -48,8 +48,11 @@ internal sealed class UpkeepDecision
     /// <summary>The nearest first.</summary>
     public IReadOnlyList<HistoryLimit> Limits { get; }
 
-    /// <summary>The limits for which upkeep compacts.</summary>
-    public IEnumerable<HistoryLimit> Excesses => Limits.Where(limit => Acts && limit.Excess > 0);
+    /// <summary>The compactions that upkeep wants.</summary>
+    public IEnumerable<HistoryCut> Cuts => Acts ? Limits.SelectMany(static limit => limit.Cuts()) : [];
+
+    /// <summary>True if the alarm for the quota can end without a compaction. The history then goes only if writes come.</summary>
+    public bool HasQuotaForWrites => Limits.Any(limit => limit.Name == SpaceLimits.Quota && YieldsToWrites(limit));
 
     public bool IsCompactionUrgent => Limits.Any(static limit => limit.History > 0 && limit.IsUrgent);
 
@@ -69,12 +72,18 @@ internal sealed class UpkeepDecision
     /// <summary>True if a defragmentation would give the disk a good part of its reserve, once so many bytes of the database are gone.</summary>
     public bool ShrinksFile(long freedBytes = 0) => Facts.FileBytes - Facts.FreshFreeBytes - (CopyBytes - freedBytes) > Facts.Disk.Reserve / 4;
 
+    /// <summary>What is used of a limit, without the history that stays only until writes need its space.</summary>
+    public long FirmBytes(HistoryLimit limit) => limit.Used - (Acts && limit.LendsRest ? limit.History : 0);
+
+    /// <summary>True if only such history fills a limit.</summary>
+    public bool YieldsToWrites(HistoryLimit limit) => limit.IsRelievedBy(limit.Used - FirmBytes(limit));
+
     /// <summary>True if upkeep is about to free some of a limit.</summary>
     public bool Frees(string name)
     {
         if (!Acts || Limits.FirstOrDefault(limit => limit.Name == name) is not { } limit)
             return false;
-        return (limit.Excess > 0 && limit.Spared(Facts.WriteBytesMax) == 0) || DefragmentationFor(limit) is { Obstacle: null };
+        return limit.Shortage > 0 || DefragmentationFor(limit) is { Obstacle: null };
     }
 
     /// <summary>The defragmentation that would keep a limit from refusing writes, or end that.</summary>
@@ -86,16 +95,16 @@ internal sealed class UpkeepDecision
             return ShrinksFile() ? new(Urgency.Blocking, "the disk needs the free pages of the file", obstacle) : null;
         if (limit.Target < limit.Limit)
         {
-            bool ends = limit.Excess == 0 && gaps > limit.Limit / 100 && limit.IsRelievedBy(gaps + limit.History);
+            bool ends = limit.Shortage == 0 && !YieldsToWrites(limit) && gaps > limit.Limit / 100 && limit.IsRelievedBy(gaps + limit.History);
             return ends ? new(Urgency.Blocking, "that ends the NOSPACE alarm", obstacle) : null;
         }
 
-        bool isAwaited = Facts.Waits.Any(wait => wait.Limit == limit.Name && !wait.IsDeletion);
-        if (gaps < limit.Limit / 20 || (limit.Share < 0.9 && !isAwaited))
+        bool isAwaited = limit.Waits.Any(static wait => !wait.IsDeletion);
+        if (gaps < limit.Limit / 20 || (FirmBytes(limit) < 0.9 * limit.Limit && !isAwaited))
             return null;
 
         // Writes that wait for a compaction must not wait for both.
-        Urgency urgency = isAwaited && limit.Excess == 0 ? Urgency.Blocking : Urgency.Soon;
+        Urgency urgency = isAwaited && limit.Shortage == 0 ? Urgency.Blocking : Urgency.Soon;
         return new(urgency, $"the {limit.Name} is nearly full, and pages have gaps", obstacle);
     }
 
@@ -106,11 +115,16 @@ internal sealed class UpkeepDecision
         yield return new(SpaceLimits.Memory, facts.MemoryLimit, facts.Memory, MemoryLevel)
         {
             IsFull = facts.IsMemoryFull,
-            BlocksDeletion = facts.Waits.Contains(new SpaceWait(SpaceLimits.Memory, IsDeletion: true)),
+            Waits = WaitsFor(SpaceLimits.Memory, facts),
+
+            // The memory for the expiry of a large lease can be missing far below the limit.
+            KeepsWritesOut = facts.IsMemoryFull && facts.Memory.Used < facts.MemoryLimit && WaitsFor(SpaceLimits.Memory, facts).Length > 0,
         };
         if (facts.Disk.IsKnown)
             yield return DiskOf(facts);
     }
+
+    private static SpaceWait[] WaitsFor(string limit, SpaceFacts facts) => [.. facts.Waits.Where(wait => wait.Limit == limit)];
 
     /// <summary>An alarm ends only when a tenth of the quota is free.</summary>
     private static HistoryLimit QuotaOf(SpaceFacts facts)
@@ -119,20 +133,28 @@ internal sealed class UpkeepDecision
         if (facts.CountsFreePages)
             parts = parts with { Used = facts.FileBytes, Gaps = parts.Gaps + Math.Max(0, facts.FileBytes - facts.FreshFreeBytes - parts.Used) };
         long target = facts.HasAlarm ? facts.QuotaBytes - facts.QuotaBytes / 10 : facts.QuotaBytes;
-        long awaited = facts.Waits.Select(static wait => wait.QuotaBytes).DefaultIfEmpty().Max();
-        return new(SpaceLimits.Quota, facts.QuotaBytes, parts, QuotaLevel) { Target = target, IsFull = parts.Used >= target, AwaitedBytes = awaited };
+        return new(SpaceLimits.Quota, facts.QuotaBytes, parts, QuotaLevel) { Target = target, IsFull = parts.Used >= target, Waits = WaitsFor(SpaceLimits.Quota, facts) };
     }
 
+    /// <summary>A file that has taken the space for its copy cannot be defragmented or replaced any more. So writes need the space beyond the mark.</summary>
     private static HistoryLimit DiskOf(SpaceFacts facts)
     {
         DiskSpace disk = facts.Disk;
         long target = facts.HasOwnAlarm ? disk.Relief : disk.Limit;
+        bool isFull = facts.Pages.Used + Math.Min(2 * facts.WriteBytesMax, target / 5) >= target || disk.IsExhausted || facts.DiskStanding != DiskStanding.Fit;
+        SpaceWait[] waits = WaitsFor(SpaceLimits.Disk, facts);
+
+        // A write waits only if no majority has space for it. That can be so while the others still have a little.
+        bool keepsWritesOut = waits.Any(static wait => !wait.IsDeletion) || facts.DiskStanding == DiskStanding.StopsWrites
+            || (facts.HasOwnAlarm && isFull && facts.DiskStanding != DiskStanding.FullAlone);
         return new(SpaceLimits.Disk, disk.Limit, facts.Pages, DiskSpace.HistoryLevel)
         {
             Target = target,
-            IsFull = facts.Pages.Used + Math.Min(2 * facts.WriteBytesMax, target / 5) >= target || disk.IsExhausted || facts.DiskStanding != DiskStanding.Fit,
-            Mark = MarkOnDisk(facts),
-            BlocksDeletion = facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk, IsDeletion: true)),
+            IsFull = isFull,
+            Mark = MarkOnDisk(facts, keepsWritesOut),
+            LendsRest = false,
+            KeepsWritesOut = keepsWritesOut,
+            Waits = waits,
         };
     }
 
@@ -140,14 +162,10 @@ internal sealed class UpkeepDecision
     /// A compaction does not shrink the file. So history keeps the pages that it has, unless that keeps writes out. The history is that of all members:
     /// one whose disk does not stop them takes none of it in vain.
     /// </summary>
-    private static long MarkOnDisk(SpaceFacts facts)
+    private static long MarkOnDisk(SpaceFacts facts, bool keepsWritesOut)
     {
         (DiskSpace disk, long live) = (facts.Disk, facts.Pages.Used - facts.Pages.History);
         bool isFullAlone = facts.DiskStanding == DiskStanding.FullAlone;
-
-        // A write waits only if no majority has space for it. That can be so while the others still have a little.
-        bool isAwaited = facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk));
-        bool keepsWritesOut = isAwaited || facts.DiskStanding == DiskStanding.StopsWrites || (facts.HasOwnAlarm && !isFullAlone);
         if (keepsWritesOut && !disk.IsExhausted)
             return Math.Min(disk.HistoryMark, disk.Relief - 2 * facts.WriteBytesMax);
         return isFullAlone && live >= HistoryLimit.Kept * Math.Max(disk.HistoryMark, disk.Limit) ? facts.Pages.Used : disk.HistoryMark;
