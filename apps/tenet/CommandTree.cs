@@ -44,7 +44,6 @@ internal static class CommandTree
     {
         Group = CommandGroups.Utility,
         Example = "tenet version",
-        CheckArguments = static arguments => arguments.Count > 0 ? "version takes no arguments" : null,
         Run = static invocation =>
         {
             invocation.Console.Out.Line(HelpText.Version());

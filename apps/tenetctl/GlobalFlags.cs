@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Globalization;
 using Tenet.Client.Discovery;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -67,14 +68,18 @@ internal sealed class GlobalFlags
     /// <summary>Says which context the flags have set aside, and why; null if none.</summary>
     public string? UnusedContext { get; set; }
 
-    /// <summary>The variables that say something else than <c>--context</c>, and do not count.</summary>
-    public IReadOnlyList<string> IgnoredVariables { get; set; } = [];
-
     /// <summary>True once the command has chosen its context, or none.</summary>
     public bool HasChosenContext { get; set; }
 
     /// <summary>The value of <see cref="Endpoints"/> without white space, and without the empty endpoint after a trailing comma.</summary>
     public IReadOnlyList<string> NamedEndpoints => [.. Endpoints.Value.Select(static endpoint => endpoint.Trim()).Where(static endpoint => endpoint.Length > 0)];
+
+    /// <summary>
+    /// How much of standard input a request may take: four times what can be sent, because an escaped byte has four characters. The input may be read before
+    /// the variables are.
+    /// </summary>
+    public int InputBytesMax => 4 * (int)Math.Clamp(
+        long.TryParse(VariableOf(MaxRequestBytes), CultureInfo.InvariantCulture, out long bytes) ? bytes : MaxRequestBytes.Value, InputReader.StandardBytesMax / 4, 250 << 20);
 
     /// <summary>Says whether the endpoints are reached through a web proxy.</summary>
     public Outgoing Outgoing { get; set; } = Outgoing.OfProcess;
@@ -128,6 +133,10 @@ internal sealed class GlobalFlags
     public Flag<string> DiscoverySrv { get; }
 
     public Flag<string> DiscoverySrvName { get; }
+
+    /// <summary>The refusal of an input beyond <see cref="InputBytesMax"/>.</summary>
+    public static CommandException InputTooLong() =>
+        new(ExitCode.InvalidInput, "standard input is too long for one request, and nothing was sent. If the members take more, raise --max-request-bytes");
 
     public static string VariableName(Flag flag) => EnvironmentFlags.Variable(VariablePrefix, flag.Name);
 

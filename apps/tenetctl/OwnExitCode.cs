@@ -9,6 +9,6 @@ internal static class OwnExitCode
     /// <summary><c>lock --wait</c> has given up. It is EX_TEMPFAIL of sysexits.h.</summary>
     public const int LockTaken = 75;
 
-    /// <summary><c>lock --stop-on-loss</c> has stopped its command.</summary>
+    /// <summary><c>lock</c> has lost its lock, and has stopped its command.</summary>
     public const int LockLost = 76;
 }

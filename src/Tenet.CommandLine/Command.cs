@@ -1,10 +1,16 @@
+using System.Text.RegularExpressions;
+
 namespace Tenet.CommandLine;
 
 /// <summary>A command of a tool, or a group of commands.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Command
+public sealed partial class Command
 {
+    /// <summary>The <see cref="ArgumentsMax"/> of a command that uses any number.</summary>
+    internal const int AnyNumber = int.MaxValue;
+
     private readonly List<Command> _commands = [];
+    private readonly int? _argumentsMax;
 
     /// <summary>
     /// Creates a command. <paramref name="use"/> is its name followed by its arguments, as in the help; <paramref name="summary"/> is one
@@ -54,6 +60,19 @@ public sealed class Command
 
     /// <summary>Checks the arguments before the command runs. Returns null or the problem, which is shown with the usage.</summary>
     public Func<IReadOnlyList<string>, string?>? CheckArguments { get; init; }
+
+    /// <summary>
+    /// The command does not run with more arguments than this. By default it takes what its <see cref="Use"/> shows: one for each word in angle or square
+    /// brackets, and any number after <c>...</c>. A group takes none.
+    /// </summary>
+    internal int ArgumentsMax
+    {
+        get => _argumentsMax ?? (Run is null ? 0 : Use.Contains("...", StringComparison.Ordinal) ? AnyNumber : UsePart().Matches(Use).Count(static part => part.Groups[1].Success));
+        init => _argumentsMax = value;
+    }
+
+    /// <summary>The error for a wrong number of arguments, where etcdctl has words for it, or the command has advice.</summary>
+    internal string? ArgumentsWanted { get; init; }
 
     /// <summary>Words that shell completion offers for an argument.</summary>
     public IReadOnlyList<string> ArgumentWords { get; init; } = [];
@@ -115,6 +134,13 @@ public sealed class Command
     /// <exception cref="UsageException">A flag is unknown or misplaced, or its value is missing or malformed.</exception>
     internal ParsedArguments Parse(IReadOnlyList<string> words) => new FlagParser(FindFlag, FindFlag, IsInterspersed) { Check = CheckFlag }.Parse(words);
 
+    /// <summary>The refusal of a wrong number of arguments. It quotes none, because a stray one may be half of a secret.</summary>
+    internal CommandException WrongArguments(int count) => new(ExitCode.BadArguments, ArgumentsWanted ?? ArgumentsMax switch
+    {
+        0 => $"{Path} takes no arguments, but got {count}. See '{Path} --help'",
+        int most => $"{Path} takes at most {most} argument{(most == 1 ? "" : "s")}, but got {count}. Put quotes around one that has spaces",
+    });
+
     internal Flag? FindFlag(string name)
     {
         Flag? found = Flags.Find(name);
@@ -130,4 +156,8 @@ public sealed class Command
             found = command.PersistentFlags.Find(shorthand);
         return found;
     }
+
+    /// <summary>Captures an argument. Remarks in parentheses, the values of flags and the places for flags are none.</summary>
+    [GeneratedRegex(@"\([^)]*\)| -[-a-z]+ <[^>]*>|\[options\]|\[flags\]|\[--\]|(<[^>]*>|\[[^\]]*\])")]
+    private static partial Regex UsePart();
 }

@@ -81,13 +81,15 @@ public sealed class CommandProgram
         try
         {
             ParsedArguments parsed = command.Parse(found.Rest);
+            if (!command.Help.Value)
+                CheckArguments(command, parsed.Arguments);
             if (command.Help.Value || command.Run is null)
             {
                 console.Out.Write(HelpOf(command));
                 return ExitCode.Success;
             }
 
-            Check(command, parsed.Arguments);
+            CheckFlags(command);
             return await command.Run(new(command, console, cancellation) { Arguments = parsed.Arguments, ArgumentsBeforeDash = parsed.BeforeDash });
         }
         catch (UsageException exception)
@@ -112,10 +114,16 @@ public sealed class CommandProgram
         }
     }
 
-    private static void Check(Command command, IReadOnlyList<string> arguments)
+    private static void CheckArguments(Command command, IReadOnlyList<string> arguments)
     {
         if (command.CheckArguments?.Invoke(arguments) is { } problem)
             throw new UsageException(problem);
+        if (arguments.Count > command.ArgumentsMax)
+            throw command.WrongArguments(arguments.Count);
+    }
+
+    private static void CheckFlags(Command command)
+    {
         List<string> missing = [.. command.Flags.All.Concat(command.PersistentFlags.All).Concat(command.InheritedFlags())
             .Where(static flag => flag.IsRequired && !flag.IsGiven).Select(static flag => $"\"{flag.Name}\"")];
         missing.Sort(StringComparer.Ordinal);

@@ -18,4 +18,8 @@ public sealed class Invocation(Command command, CommandConsole console, Cancella
 
     /// <summary>Cancelled when the command should end.</summary>
     public CancellationToken Cancellation { get; } = cancellation;
+
+    /// <summary>The first argument, for a command that needs one and has <see cref="Command.ArgumentsWanted"/>.</summary>
+    /// <exception cref="CommandException">There is none.</exception>
+    internal string RequireArgument() => Arguments is [var first, ..] ? first : throw Command.WrongArguments(0);
 }

@@ -11,7 +11,7 @@ public sealed class TransactionTests
     {
         { "mod(\"a\") > \"0\"", new() { Target = Compare.Types.CompareTarget.Mod, Result = Compare.Types.CompareResult.Greater, Key = Text("a"), ModRevision = 0 } },
         { "m(`a`) < `7`", new() { Target = Compare.Types.CompareTarget.Mod, Result = Compare.Types.CompareResult.Less, Key = Text("a"), ModRevision = 7 } },
-        { "version( \"a\")   !=  \"3\" rest", new() { Target = Compare.Types.CompareTarget.Version, Result = Compare.Types.CompareResult.NotEqual, Key = Text("a"), Version = 3 } },
+        { "version( \"a\")   !=  \"3\" ", new() { Target = Compare.Types.CompareTarget.Version, Result = Compare.Types.CompareResult.NotEqual, Key = Text("a"), Version = 3 } },
         { "c(\"a\") = \"-1\"", new() { Target = Compare.Types.CompareTarget.Create, Result = Compare.Types.CompareResult.Equal, Key = Text("a"), CreateRevision = -1 } },
         { "val(\"a(\\\"b\") = \"\\xff\\n\"",
         new() { Target = Compare.Types.CompareTarget.Value, Result = Compare.Types.CompareResult.Equal, Key = Text("a(\"b"), Value = ByteString.CopyFrom(0xff, 10) } },

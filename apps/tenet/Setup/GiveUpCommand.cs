@@ -27,7 +27,6 @@ internal sealed class GiveUpCommand(FlagSet flags)
                 """,
             Example = "tenet give-up --yes",
             Group = CommandGroups.Machines,
-            CheckArguments = static arguments => arguments.Count > 0 ? "give-up takes no arguments" : null,
         };
         command.Run = new GiveUpCommand(command.Flags).RunAsync;
         return command;

@@ -31,7 +31,6 @@ internal sealed class InitCommand(FlagSet flags, MemberRunner runMember)
                 """,
             Example = "tenet init --backup-url file:///mnt/backup --backup-retention 30d\ntenet init --restore latest --backup-url file:///mnt/backup --backup-key-file backup.keys",
             Group = CommandGroups.Machines,
-            CheckArguments = static arguments => arguments.Count > 0 ? "init takes no arguments" : null,
         };
         command.Run = new InitCommand(command.Flags, runMember).RunAsync;
         return command;

@@ -21,7 +21,6 @@ internal sealed class OverruleCommand(FlagSet flags, MemberRunner runMember)
                 """,
             Example = "tenet overrule",
             Group = CommandGroups.Machines,
-            CheckArguments = static arguments => arguments.Count > 0 ? "overrule takes no arguments" : null,
         };
         command.Run = new OverruleCommand(command.Flags, runMember).RunAsync;
         return command;

@@ -25,7 +25,6 @@ internal sealed class ResetCommand(FlagSet flags)
                 """,
             Example = "tenet reset --yes",
             Group = CommandGroups.Machines,
-            CheckArguments = static arguments => arguments.Count > 0 ? "reset takes no arguments" : null,
         };
         ResetCommand reset = new(command.Flags);
         command.Run = invocation => Task.FromResult(reset.Run(invocation));

@@ -1,11 +1,23 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Tenet.App.Setup;
 
-/// <summary>The Unix user of the service.</summary>
+/// <summary>A Unix user with its group, usually that of the service.</summary>
 internal sealed partial class ServiceAccount(uint user, uint group)
 {
     private const uint Root = 0;
+
+    /// <summary>Finds a user by its name or number, as systemd does.</summary>
+    /// <exception cref="IOException">There is no such user.</exception>
+    public static ServiceAccount Of(string name)
+    {
+        // On Linux, struct passwd begins with two pointers, and the two IDs follow.
+        nint entry = uint.TryParse(name, CultureInfo.InvariantCulture, out uint number) ? getpwuid(number) : getpwnam(name);
+        return entry == 0
+            ? throw new IOException($"the service's user {name} does not exist. Create it, or install the package again")
+            : new((uint)Marshal.ReadInt32(entry, 2 * nint.Size), (uint)Marshal.ReadInt32(entry, (2 * nint.Size) + sizeof(uint)));
+    }
 
     public void Own(string path) => Check(chown(path, user, group), path);
 
@@ -39,6 +51,12 @@ internal sealed partial class ServiceAccount(uint user, uint group)
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int chown(string path, uint owner, uint group);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint getpwnam(string name);
+
+    [LibraryImport("libc")]
+    private static partial nint getpwuid(uint user);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int seteuid(uint user);

@@ -91,7 +91,8 @@ internal static class ServiceChange
     private static void Copy(string from, string to)
     {
         SystemdService.Run("cp", "-p", from, to);
-        SystemdService.Run("sync", to);
+        using IFile copy = OsFileSystem.Instance.Open(to, FileOpenMode.Existing, FileAccess.Read);
+        copy.Sync();
     }
 
     private static void Rename(string from, string to) => DurableName.Rename(OsFileSystem.Instance, from, to);

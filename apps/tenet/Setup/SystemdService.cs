@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
@@ -31,9 +30,7 @@ internal sealed class SystemdService(ServiceAccount account)
     {
         if (directory != MachineLayout.SystemDirectory || !IsBooted || !Environment.IsPrivilegedProcess || Property("LoadState") != "loaded")
             return null;
-        string user = Property("User") is { Length: > 0 } named ? named : "root";
-        uint Id(string kind) => uint.Parse(Run("id", kind, user), CultureInfo.InvariantCulture);
-        return new SystemdService(new ServiceAccount(Id("-u"), Id("-g")));
+        return new SystemdService(ServiceAccount.Of(Property("User") is { Length: > 0 } named ? named : "root"));
     }
 
     public static bool IsConfigured(string configuration, WrittenPaths paths) => File.Exists(DropIn) && File.ReadAllText(DropIn) == DropInOf(configuration, paths);
@@ -67,7 +64,7 @@ internal sealed class SystemdService(ServiceAccount account)
         Run("systemctl", "enable", "--quiet", Unit);
 
         // The service must not start without these after a power cut. It would found a cluster of its own.
-        Run("sync", "--file-system", DropIn);
+        Posix.SyncFileSystem(DropIn);
     }
 
     /// <summary>A service without the drop-in is somebody else's. The drop-in goes last: without it, the service would found a cluster at the next boot.</summary>
@@ -77,7 +74,7 @@ internal sealed class SystemdService(ServiceAccount account)
             return;
         Stop();
         Run("systemctl", "disable", "--quiet", Unit);
-        Run("sync", "--file-system", DropIn);
+        Posix.SyncFileSystem(DropIn);
         DurableName.Delete(OsFileSystem.Instance, DropIn);
         Run("systemctl", "daemon-reload");
     }
@@ -138,10 +135,10 @@ internal sealed class SystemdService(ServiceAccount account)
     {
         try
         {
-            using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-            string output = process.StandardOutput.ReadToEnd();
-            process.WaitForExit();
-            return process.ExitCode == 0 ? output.Trim() : throw new IOException($"'{program} {string.Join(' ', arguments)}' has failed");
+            ProcessTextOutput run = Programs.Capture(program, arguments);
+            return run.ExitStatus.ExitCode == 0
+                ? run.StandardOutput.Trim()
+                : throw new IOException($"'{program} {string.Join(' ', arguments)}' has failed: {run.StandardError.Trim()}".TrimEnd(':', ' '));
         }
         catch (System.ComponentModel.Win32Exception missing)
         {

@@ -130,7 +130,7 @@ internal sealed class TakeOver
     {
         if (_options.Archive is not DirectoryStore store)
             return;
-        using Process probe = Process.Start(new ProcessStartInfo("stat", ["--file-system", store.Place]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using Process probe = Programs.Start(new("stat", ["--file-system", store.Place]) { RedirectStandardOutput = true, RedirectStandardError = true });
         using (cancellation.Register(probe.Kill))
             probe.WaitForExit();
         cancellation.ThrowIfCancellationRequested();

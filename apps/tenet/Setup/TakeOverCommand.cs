@@ -16,6 +16,7 @@ internal sealed class TakeOverCommand(FlagSet flags, MemberRunner runMember)
     {
         Command command = new("take-over [-- <flags of the standby>]", "Makes the standby on this machine a cluster, after the loss of the main site")
         {
+            ArgumentsMax = Command.AnyNumber,
             Description = """
                 Makes the standby on this machine a cluster of its own, after the loss of the main site, and starts it.
 

@@ -110,8 +110,7 @@ internal sealed class WrittenPaths(FlagValues settings, TenetOptions options, Se
     {
         if (account is null || !IsFree(directory))
             return;
-        string owner = SystemdService.Run("stat", "--dereference", "--format=%u:%g", directory);
-        if (Try(() => account.Own(directory)))
-            undo.Push(() => SystemdService.Run("chown", owner, directory));
+        if (Posix.OwnerOf(directory) is var (user, group) && Try(() => account.Own(directory)))
+            undo.Push(() => new ServiceAccount(user, group).Own(directory));
     }
 }

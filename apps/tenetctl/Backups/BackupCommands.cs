@@ -42,6 +42,7 @@ internal static class BackupCommands
 
     private static Command Now(GlobalFlags globals) => new("now", "Copies the database into the archive, and waits until the copy is durable")
     {
+        ArgumentsWanted = "backup now command takes no arguments",
         Description = $"""
             Copies the database into the archive, and waits until the copy is durable.
 
@@ -59,8 +60,6 @@ internal static class BackupCommands
 
     private static async Task<int> RunAsync(GlobalFlags globals, Invocation invocation, Func<Session, Invocation, Task<int>> run)
     {
-        if (invocation.Arguments.Count > 0)
-            throw new CommandException(ExitCode.BadArguments, $"backup {invocation.Command.Name} command takes no arguments");
         await using Session session = await Session.OpenAsync(globals, invocation);
         // Checked first, so that no copy is made for nothing.
         session.Display.RequireOwnFormat();

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -11,13 +10,13 @@ namespace Tenet.Ctl.Checks;
 /// <summary>Common steps before and after the load of a check.</summary>
 internal static class CheckUpkeep
 {
-    private static readonly CallOptions LongTimeout = new() { Timeout = TimeSpan.FromSeconds(30) };
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(30);
 
     /// <exception cref="CommandException">There are keys with the prefix, which would be deleted at the end.</exception>
     public static async Task RequireEmptyAsync(Session session, string prefix, string quote)
     {
         (ByteString key, ByteString end) = KeyRanges.Of([prefix], prefix: true, fromKey: false);
-        RangeResponse found = await session.CallAsync(KvMethods.Range, new() { Key = key, RangeEnd = end, Limit = 1 }, CallOptions.None);
+        RangeResponse found = await session.CallAsync(KvMethods.Range, new() { Key = key, RangeEnd = end, Limit = 1 });
         if (found.Kvs.Count > 0)
             throw new CommandException(ExitCode.InvalidInput, $"prefix {GoQuote.Text(prefix)} has keys. Delete with {quote}{CommandTree.Name} del --prefix {prefix}{quote} first");
     }
@@ -26,13 +25,13 @@ internal static class CheckUpkeep
     public static async Task<long> DeleteAsync(Session session, string prefix)
     {
         (ByteString key, ByteString end) = KeyRanges.Of([prefix], prefix: true, fromKey: false);
-        return (await session.TryCallAsync(KvMethods.DeleteRange, new() { Key = key, RangeEnd = end }, LongTimeout)).Header.Revision;
+        return (await session.TryCallAsync(KvMethods.DeleteRange, new() { Key = key, RangeEnd = end }, session.Slow(LongTimeout))).Header.Revision;
     }
 
     public static async Task CompactAsync(Session session, long revision)
     {
         session.Console.Out.Line($"Compacting with revision {revision}");
-        await session.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = true }, LongTimeout);
+        await session.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = true }, session.Slow(LongTimeout));
         session.Console.Out.Line($"Compacted with revision {revision}");
     }
 
@@ -42,7 +41,7 @@ internal static class CheckUpkeep
         {
             session.Console.Out.Line($"Defragmenting {GoQuote.Text(endpoint)}");
             await using Session alone = session.At(endpoint, invocation);
-            await alone.CallAsync(MaintenanceMethods.Defragment, new(), LongTimeout);
+            await alone.CallAsync(MaintenanceMethods.Defragment, new(), session.Slow(LongTimeout));
             session.Console.Out.Line($"Defragmented {GoQuote.Text(endpoint)}");
         }
     }

@@ -41,12 +41,13 @@ internal sealed class PutLoad(Session session, string prefix, int clients, int k
     private async Task WorkAsync(ChannelReader<PutRequest> requests, Action<int> done)
     {
         await using TenetClient client = session.AnotherClient();
+        CallOptions options = session.Bounded;
         await foreach (PutRequest request in requests.ReadAllAsync())
         {
             long started = Stopwatch.GetTimestamp();
             try
             {
-                await client.Invoker.UnaryAsync(KvMethods.Put, request, CallOptions.None);
+                await client.Invoker.UnaryAsync(KvMethods.Put, request, options);
                 Statistics.Add(Stopwatch.GetElapsedTime(started));
             }
             catch (CallException exception)

@@ -34,6 +34,11 @@ internal static class ContextChoice
     /// <summary>The context of the flag or its variable; null if there is neither.</summary>
     public static string? Named(GlobalFlags flags) => flags.Context.IsGiven ? flags.Context.Value : flags.VariableOf(flags.Context);
 
+    /// <summary>The variables that give a user's command the typed context. Those that it sets aside have null, because they would win over its variable.</summary>
+    public static IEnumerable<(string Name, string? Value)> ForChild(GlobalFlags flags) => flags.Context.IsGiven
+        ? [(Variable, flags.UsedContext ?? ContextStore.Local), .. flags.OfContext.Select(static flag => (GlobalFlags.VariableName(flag), (string?)null))]
+        : [];
+
     /// <summary>True if <c>TENET_DIR</c> names a machine. As a variable, it wins over the current context.</summary>
     public static bool NamesMachine() => Environment.GetEnvironmentVariable(MachineLayout.Variable) is { Length: > 0 } directory && LocalMachine.IsIn(directory);
 
@@ -95,9 +100,9 @@ internal static class ContextChoice
     {
         IEnumerable<Flag> differing = flags.OfContext.Prepend(flags.Context).Where(flag => flags.VariableOf(flag) is { } value && value != TextOf(flag));
         string[] machine = flags.UsedContext is not null && NamesMachine() ? [MachineLayout.Variable] : [];
-        flags.IgnoredVariables = [.. differing.Select(GlobalFlags.VariableName), .. machine];
-        if (flags.IgnoredVariables.Count > 0)
-            warnings.Line(TerminalText.Safe($"warning: --context {flags.Context.Value} is used, and not {string.Join(", ", flags.IgnoredVariables)}"));
+        string[] ignored = [.. differing.Select(GlobalFlags.VariableName), .. machine];
+        if (ignored.Length > 0)
+            warnings.Line(TerminalText.Safe($"warning: --context {flags.Context.Value} is used, and not {string.Join(", ", ignored)}"));
 
         static string TextOf(Flag flag) => flag is Flag<IReadOnlyList<string>> list ? string.Join(',', list.Value) : flag.ValueText;
     }

@@ -24,6 +24,7 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>True for a command that etcdctl has, and that keeps its texts.</summary>
     private readonly bool _isEtcdctls;
     private string? _failedMethod;
+    private bool _hasWarned;
 
     private Session(GlobalFlags flags, Invocation invocation, TenetClientOptions options)
     {
@@ -35,7 +36,7 @@ internal sealed class Session : IAsyncDisposable
         _log = new(Console.Error, "etcd-client");
         options.AttemptFailed = Told;
         Client = Made(options);
-        Display = new(OutputFormats.Parse(flags.WriteOut.Value), flags.Hex.Value, Console.Out);
+        Display = new(OutputFormats.Parse(flags.WriteOut.Value), flags.Hex.Value, Console.Out, Console.OutputIsTerminal);
     }
 
     public CommandConsole Console { get; }
@@ -74,13 +75,26 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>Options for the calls of a command that ends by itself.</summary>
     public CallOptions Bounded => new() { Timeout = _flags.CommandTimeout.Value };
 
+    /// <summary>Options for the calls of a command that runs until it is stopped: a lock, an election or a mirror.</summary>
+    public static CallOptions Endless => CallOptions.None;
+
+    /// <summary>Options for a call that usually takes longer than the default timeout. A timeout that the user has given still counts.</summary>
+    public CallOptions Slow(TimeSpan standard) => _flags.CommandTimeout.IsGiven ? Bounded : new() { Timeout = standard };
+
     /// <summary>Reads variables and flags, queries DNS if requested, and creates the client. It does not connect yet.</summary>
     /// <exception cref="CommandException">The flags contradict each other, or name something that does not exist.</exception>
     public static Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, params string[] knownVariables) => OpenAsync(flags, invocation, isForOneMember: false, knownVariables);
 
     /// <summary>The same. On a machine of a cluster, calls go on to the other voters when its own member cannot answer, unless the command is about one member.</summary>
     /// <exception cref="CommandException">The flags contradict each other, or name something that does not exist.</exception>
-    public static async Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, bool isForOneMember, params string[] knownVariables)
+    public static Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, bool isForOneMember, params string[] knownVariables) =>
+        OpenAsync(flags, invocation, isForOneMember, boundsClient: false, knownVariables);
+
+    /// <summary>The same, with the command's timeout for the calls that <see cref="Client"/> makes by itself. They have the dial timeout otherwise, as etcdctl's login has.</summary>
+    /// <exception cref="CommandException">The flags contradict each other, or name something that does not exist.</exception>
+    public static Task<Session> OpenBoundedAsync(GlobalFlags flags, Invocation invocation) => OpenAsync(flags, invocation, isForOneMember: false, boundsClient: true, []);
+
+    private static async Task<Session> OpenAsync(GlobalFlags flags, Invocation invocation, bool isForOneMember, bool boundsClient, string[] knownVariables)
     {
         CommandConsole console = invocation.Console;
         // Most scripts set this variable, which once chose between two versions of the API.
@@ -101,7 +115,10 @@ internal sealed class Session : IAsyncDisposable
         IReadOnlyList<string> endpoints = await EndpointDiscovery.FindAsync(flags, invocation) is { Count: > 0 } found ? found : flags.NamedEndpoints;
         TlsFiles tls = TlsFiles.Of(flags);
         UserFlags user = UserFlags.Of(flags, console);
-        return new(flags, invocation, Options(flags, isForOneMember ? endpoints : [.. endpoints, .. flags.OtherEndpoints], tls, user)) { Endpoints = endpoints };
+        TenetClientOptions options = Options(flags, isForOneMember ? endpoints : [.. endpoints, .. flags.OtherEndpoints], tls, user);
+        if (boundsClient)
+            options.CallTimeout = TimeSpan.FromMilliseconds(Math.Clamp(flags.CommandTimeout.Value.TotalMilliseconds, 1, int.MaxValue));
+        return new(flags, invocation, options) { Endpoints = endpoints };
     }
 
     /// <summary>Free text is hidden unless it is listed here, so a new flag leaks nothing.</summary>
@@ -128,16 +145,9 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>Creates another client for the same cluster, without a user.</summary>
     public TenetClient AnonymousClient() => Made(Options(_flags, Addresses, TlsFiles.Of(_flags), new(null, null, null)));
 
-    /// <summary>Sends a request within the command's timeout.</summary>
+    /// <summary>Sends a request, by default within the command's timeout.</summary>
     /// <exception cref="CommandException">The call failed. The warning about it has been written.</exception>
-    public Task<TResponse> CallAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request)
-        where TRequest : class
-        where TResponse : class
-        => CallAsync(method, request, Bounded);
-
-    /// <summary>Sends a request.</summary>
-    /// <exception cref="CommandException">The call failed. The warning about it has been written.</exception>
-    public async Task<TResponse> CallAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options)
+    public async Task<TResponse> CallAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions? options = null)
         where TRequest : class
         where TResponse : class
     {
@@ -160,7 +170,7 @@ internal sealed class Session : IAsyncDisposable
         string text = TextOf(exception);
 
         // In etcdctl's commands, only the warning has the cause.
-        if (_isEtcdctls && !WritesWarnings && ConnectionFault.Of(exception) is not null)
+        if (_isEtcdctls && !_hasWarned && ConnectionFault.Of(exception) is not null)
             Console.Error.Line($"warning: {Explain(exception)}");
 
         // etcdctl's error is the same for a write that was never sent.
@@ -178,14 +188,35 @@ internal sealed class Session : IAsyncDisposable
     /// <inheritdoc cref="PrintedConnection.InAdvice"/>
     public string InAdvice(string text) => PrintedConnection.InAdvice(_flags, text);
 
-    /// <summary>Sends a request; the caller handles the failure. The warning about it has been written.</summary>
+    /// <summary>For a command whose work has no time limit: fails unless a member answers within the command's timeout. A refusal is an answer too.</summary>
+    /// <exception cref="CommandException">No member has answered.</exception>
+    public async Task RequireMemberAsync(int exitCode)
+    {
+        bool writesWarnings = WritesWarnings;
+        WritesWarnings = false;
+        try
+        {
+            await TryCallAsync(ClusterMethods.MemberList, new());
+        }
+        catch (CallException failure)
+        {
+            if (failure.Code == StatusCode.DeadlineExceeded || ConnectionFault.Of(failure) is not null)
+                throw ToCommandException(failure, exitCode);
+        }
+        finally
+        {
+            WritesWarnings = writesWarnings;
+        }
+    }
+
+    /// <summary>Sends a request, by default within the command's timeout. The caller handles the failure. The warning about it has been written.</summary>
     /// <exception cref="CallException">The call failed.</exception>
-    public Task<TResponse> TryCallAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options)
+    public Task<TResponse> TryCallAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions? options = null)
         where TRequest : class
         where TResponse : class
     {
         _failedMethod = null;
-        return Calls.UnaryAsync(method, request, options, Cancellation);
+        return Calls.UnaryAsync(method, request, options ?? Bounded, Cancellation);
     }
 
     public ValueTask DisposeAsync() => Client.DisposeAsync();
@@ -196,7 +227,8 @@ internal sealed class Session : IAsyncDisposable
     private bool IsConnecting(CallException exception) =>
         _options.User is not null && (exception.Message == EtcdErrors.AuthFailed.Message || _failedMethod == AuthMethods.Authenticate.Path);
 
-    private string Explain(CallException failure)
+    /// <summary>Words a failed call with endpoint, cause and remedy.</summary>
+    public string Explain(CallException failure)
     {
         string text = ConnectionFailure.Text(failure, [.. Calls.Pool.InUse.Select(static one => (one.Channel.Endpoint, ConnectionFault.Of(one.LastFailure)))], _flags.UsedContext);
         bool missesContext = _flags.UnusedContext is not null && ConnectionFault.Of(failure) is { Kind: not FaultKind.NoServer };
@@ -217,6 +249,7 @@ internal sealed class Session : IAsyncDisposable
         // The commands explain the refusals of Tenet's own services themselves.
         if (attempt.Method.StartsWith("/tenetpb.", StringComparison.Ordinal) && attempt.Error.Code is StatusCode.Unimplemented or StatusCode.OutOfRange)
             return;
+        _hasWarned = true;
         _log.WriteAttempt("warn", "retrying of unary invoker failed", attempt.Attempt, CallErrors.Full(attempt.Error));
     }
 

@@ -67,7 +67,6 @@ internal static class ContextCommands
     private static Command List(GlobalFlags globals) => new("list", "Lists the contexts, and marks the current one")
     {
         Example = "tenetctl context list",
-        CheckArguments = Pki.PkiCalls.NoArguments,
         Run = invocation =>
         {
             Report list = ContextReports.List(globals.Contexts);
@@ -80,7 +79,6 @@ internal static class ContextCommands
     private static Command Current(GlobalFlags globals) => new("current", "Prints the name of the current context")
     {
         Example = "tenetctl context current",
-        CheckArguments = Pki.PkiCalls.NoArguments,
         Run = invocation =>
         {
             string name = globals.Contexts.Current;

@@ -25,9 +25,9 @@ internal static class EndpointReports
             foreach (EndpointHealth health in list)
             {
                 if (health.IsHealthy)
-                    writer.Line($"{health.Endpoint} is healthy: {health.Standby ?? "successfully committed proposal"}: took = {GoDuration.Format(health.Took)}");
+                    writer.Line($"{writer.Name(health.Endpoint)} is healthy: {health.Standby ?? "successfully committed proposal"}: took = {GoDuration.Format(health.Took)}");
                 else
-                    errors.Line($"{health.Endpoint} is unhealthy: {health.Standby ?? $"failed to commit proposal: {health.Error}"}");
+                    errors.Line($"{writer.Name(health.Endpoint)} is unhealthy: {health.Standby ?? $"failed to commit proposal: {health.Error}"}");
             }
         },
         Fields = writer =>
@@ -94,7 +94,7 @@ internal static class EndpointReports
     private static void Lines(SimpleWriter writer, IEnumerable<IReadOnlyList<string>> rows)
     {
         foreach (IReadOnlyList<string> row in rows)
-            writer.Line(string.Join(", ", row));
+            writer.Row(row);
     }
 
     private static IReadOnlyList<string> StatusRow(EndpointAnswer<StatusResponse> one)
@@ -136,9 +136,8 @@ internal static class EndpointReports
         writer.Value("Leader", status.Leader);
         writer.Value("IsLearner", status.IsLearner);
         writer.Value("RaftIndex", status.RaftIndex);
-        writer.Value("RaftTerm", status.RaftTerm);
         writer.Value("RaftAppliedIndex", status.RaftAppliedIndex);
-        writer.Value("Errors", $"[{string.Join(' ', status.Errors)}]");
+        writer.List("Errors", status.Errors);
         writer.Quoted("Endpoint", endpoint);
         writer.Quoted("DowngradeTargetVersion", status.DowngradeInfo?.TargetVersion ?? "");
         writer.Value("DowngradeEnabled", status.DowngradeInfo?.Enabled ?? false);

@@ -42,6 +42,7 @@ internal sealed class ExportCommand
     {
         Command command = new("export [options] [prefix]", "Writes keys and their values to a JSON or YAML file")
         {
+            ArgumentsWanted = "export takes one prefix. Name a file with --output",
             Group = CommandGroups.Copies,
             Description = """
                 Writes all keys with a prefix and their values as JSON or YAML, as they were at one revision. Without a prefix it writes all keys.
@@ -98,8 +99,6 @@ internal sealed class ExportCommand
 
     private async Task<int> RunAsync(GlobalFlags globals, Invocation invocation)
     {
-        if (invocation.Arguments.Count > 1)
-            throw new CommandException(ExitCode.BadArguments, "export takes one prefix. Name a file with --output");
         if (_revision.Value < 0)
             throw new CommandException(ExitCode.BadArguments, "--rev cannot be negative");
         PastMoment? moment = PastCalls.MomentOf(_at, _revision) ?? (_revision.Value > 0 ? PastMoment.Of(_revision.Value) : null);

@@ -13,6 +13,7 @@ internal static class CompactionCommand
     {
         Command command = new("compaction [options] <revision>", "Removes the history before a revision")
         {
+            ArgumentsWanted = "compaction command needs 1 argument",
             Group = CommandGroups.Space,
             Description = "Compacts the event history in etcd. The revision `now` stands for the current one. With it, the default of --command-timeout is 5m.",
             Example = "tenetctl compaction 4711",
@@ -20,9 +21,7 @@ internal static class CompactionCommand
         Flag<bool> physical = command.Flags.Switch("physical", false, "'true' to wait for compaction to physically remove all old revisions");
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "compaction command needs 1 argument");
-            bool isNow = invocation.Arguments[0] == "now";
+            bool isNow = invocation.RequireArgument() == "now";
             if (!GoParse.TrySigned(invocation.Arguments[0], 10, out long revision, out string problem) && !isNow)
                 throw new CommandException(ExitCode.Error, problem);
             await using Session session = await Session.OpenAsync(globals, invocation);

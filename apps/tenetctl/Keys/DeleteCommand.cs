@@ -9,12 +9,15 @@ namespace Tenet.Ctl.Keys;
 /// <summary><c>del</c>, as a command and as a line of a transaction.</summary>
 internal static class DeleteCommand
 {
+    private const string ArgumentsWanted = "del command needs one argument as key and an optional argument as range_end";
+
     private static readonly TimeSpan TimeToThinkAgain = TimeSpan.FromSeconds(2);
 
     public static Command Create(GlobalFlags globals)
     {
         Command command = new("del [options] <key> [range_end]", "Removes the specified key or range of keys [key, range_end)")
         {
+            ArgumentsWanted = ArgumentsWanted,
             Group = CommandGroups.KeyValue,
             Description = """
                 Removes the specified key or range of keys [key, range_end).
@@ -50,8 +53,8 @@ internal static class DeleteCommand
     /// <exception cref="CommandException">The arguments or flags are invalid.</exception>
     public static async Task<DeleteRangeRequest> RequestAsync(DeleteFlags flags, IReadOnlyList<string> arguments, Invocation invocation)
     {
-        if (arguments.Count is 0 or > 2)
-            throw new CommandException(ExitCode.BadArguments, "del command needs one argument as key and an optional argument as range_end");
+        if (arguments.Count == 0)
+            throw new CommandException(ExitCode.BadArguments, ArgumentsWanted);
         KeyRanges.CheckFlags(flags.Prefix.Value, flags.FromKey.Value);
         (ByteString key, ByteString end) = KeyRanges.Of(arguments, flags.Prefix.Value, flags.FromKey.Value);
         if (arguments.Count > 1 && !flags.Range.Value)

@@ -21,7 +21,6 @@ internal static class ListCommand
             time depends on the lines that it prints.
             """,
         Example = "tenetctl ls\ntenetctl ls /app/",
-        CheckArguments = static arguments => arguments.Count <= 1 ? null : "give one prefix, or none",
         Run = async invocation =>
         {
             await using Session session = await Session.OpenAsync(globals, invocation);

@@ -39,7 +39,7 @@ internal static class PutCommand
         command.Run = async invocation =>
         {
             TimeSpan? timeToLive = TimeToLiveOf(ttl, flags);
-            PutRequest request = Request(flags, invocation.Arguments, invocation.Console.In);
+            PutRequest request = Request(flags, invocation.Arguments, () => invocation.Console.In.ReadAll(globals.InputBytesMax) ?? throw GlobalFlags.InputTooLong());
             await using Session session = await Session.OpenAsync(globals, invocation);
             session.Display.Show(KeyReports.Put(await SendAsync(session, request, timeToLive)));
             return ExitCode.Success;
@@ -49,7 +49,7 @@ internal static class PutCommand
 
     /// <summary>Creates the request from arguments and flags.</summary>
     /// <exception cref="CommandException">The arguments or flags are invalid.</exception>
-    public static PutRequest Request(PutFlags flags, IReadOnlyList<string> arguments, InputReader input)
+    public static PutRequest Request(PutFlags flags, IReadOnlyList<string> arguments, Func<byte[]> input)
     {
         if (arguments.Count == 0)
             throw new CommandException(ExitCode.BadArguments, ArgumentsWanted);
@@ -95,6 +95,6 @@ internal static class PutCommand
         }
     }
 
-    private static ByteString FromInput(InputReader input) =>
-        input.ReadAll() is { Length: > 0 } value ? UnsafeByteOperations.UnsafeWrap(value) : throw new CommandException(ExitCode.BadArguments, ArgumentsWanted);
+    private static ByteString FromInput(Func<byte[]> input) =>
+        input() is { Length: > 0 } value ? UnsafeByteOperations.UnsafeWrap(value) : throw new CommandException(ExitCode.BadArguments, ArgumentsWanted);
 }

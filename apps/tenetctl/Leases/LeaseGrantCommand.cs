@@ -10,12 +10,11 @@ internal static class LeaseGrantCommand
 {
     public static Command Create(GlobalFlags globals) => new("grant <ttl>", "Creates leases")
     {
+        ArgumentsWanted = "lease grant command needs TTL argument",
         Example = "tenetctl lease grant 60",
         Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "lease grant command needs TTL argument");
-            if (!GoParse.TrySigned(invocation.Arguments[0], 10, out long seconds, out string problem))
+            if (!GoParse.TrySigned(invocation.RequireArgument(), 10, out long seconds, out string problem))
                 throw new CommandException(ExitCode.BadArguments, $"bad TTL ({problem})");
             await using Session session = await Session.OpenAsync(globals, invocation);
             try

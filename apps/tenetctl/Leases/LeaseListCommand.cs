@@ -16,7 +16,7 @@ internal static class LeaseListCommand
             await using Session session = await Session.OpenAsync(globals, invocation);
             try
             {
-                session.Display.Show(LeaseReports.List(await session.TryCallAsync(LeaseMethods.LeaseLeases, new(), CallOptions.None)));
+                session.Display.Show(LeaseReports.List(await session.TryCallAsync(LeaseMethods.LeaseLeases, new())));
             }
             catch (CallException exception)
             {

@@ -72,7 +72,7 @@ internal static class LeaseReports
 
             writer.Output.Write($"lease {response.ID:x16} granted with TTL({response.GrantedTTL}s), remaining({response.TTL}s)");
             if (showsKeys)
-                writer.Output.Write($", attached keys([{string.Join(' ', response.Keys.Select(static key => RawText.Decode(key.Span)))}])");
+                writer.Output.Write($", attached keys([{string.Join(' ', response.Keys.Select(key => writer.Name(key.Span)))}])");
             writer.Line("");
         },
         Fields = writer =>

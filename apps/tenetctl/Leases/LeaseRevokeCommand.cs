@@ -14,6 +14,7 @@ internal static class LeaseRevokeCommand
     {
         Command command = new("revoke <leaseID>", "Revokes leases")
         {
+            ArgumentsWanted = "lease revoke command needs 1 argument",
             Description = """
                 Revokes leases.
 
@@ -30,9 +31,7 @@ internal static class LeaseRevokeCommand
 
     private static async Task<int> RevokeOneAsync(GlobalFlags globals, Invocation invocation)
     {
-        if (invocation.Arguments.Count != 1)
-            throw new CommandException(ExitCode.BadArguments, "lease revoke command needs 1 argument");
-        long lease = LeaseText.Parse(invocation.Arguments[0], "bad lease ID arg");
+        long lease = LeaseText.Parse(invocation.RequireArgument(), "bad lease ID arg");
         await using Session session = await Session.OpenAsync(globals, invocation);
         try
         {

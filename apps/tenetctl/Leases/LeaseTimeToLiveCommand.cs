@@ -13,19 +13,19 @@ internal static class LeaseTimeToLiveCommand
     {
         Command command = new("timetolive <leaseID> [options]", "Get lease information")
         {
+            ArgumentsWanted = "lease timetolive command needs lease ID as argument",
             Example = "tenetctl lease timetolive 694d77aa9e38260f --keys",
         };
         Flag<bool> keys = command.Flags.Switch("keys", false, "Get keys attached to this lease");
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "lease timetolive command needs lease ID as argument");
+            invocation.RequireArgument();
             await using Session session = await Session.OpenAsync(globals, invocation);
             long lease = LeaseText.Parse(invocation.Arguments[0], "bad lease ID arg");
             try
             {
                 session.Display.Show(LeaseReports.TimeToLive(
-                    await session.TryCallAsync(LeaseMethods.LeaseTimeToLive, new() { ID = lease, Keys = keys.Value }, CallOptions.None), keys.Value));
+                    await session.TryCallAsync(LeaseMethods.LeaseTimeToLive, new() { ID = lease, Keys = keys.Value }), keys.Value));
             }
             catch (CallException exception)
             {

@@ -16,10 +16,10 @@ internal static class AlarmCommands
 
     private static Command Disarm(GlobalFlags globals) => new("disarm", "Disarms all alarms")
     {
+        ArgumentsWanted = "alarm disarm command accepts no arguments",
         Example = "tenetctl alarm disarm",
         Run = async invocation =>
         {
-            RefuseArguments(invocation, "alarm disarm command accepts no arguments");
             await using Session session = await Session.OpenAsync(globals, invocation);
             AlarmResponse raised = await session.CallAsync(MaintenanceMethods.Alarm, new AlarmRequest());
             // There is no request to disarm all alarms, so each is disarmed, and the result lists them.
@@ -37,21 +37,15 @@ internal static class AlarmCommands
 
     private static Command List(GlobalFlags globals) => new("list", "Lists all alarms")
     {
+        ArgumentsWanted = "alarm list command accepts no arguments",
         Example = "tenetctl alarm list",
         Run = async invocation =>
         {
-            RefuseArguments(invocation, "alarm list command accepts no arguments");
             await using Session session = await Session.OpenAsync(globals, invocation);
             session.Display.Show(Alarms(await session.CallAsync(MaintenanceMethods.Alarm, new AlarmRequest())));
             return ExitCode.Success;
         },
     };
-
-    private static void RefuseArguments(Invocation invocation, string refusal)
-    {
-        if (invocation.Arguments.Count > 0)
-            throw new CommandException(ExitCode.BadArguments, refusal);
-    }
 
     private static Report Alarms(AlarmResponse response) => new()
     {

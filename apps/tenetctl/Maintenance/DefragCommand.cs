@@ -57,11 +57,11 @@ internal static class DefragCommand
         {
             if (one.ToCommandException(exception) is { ExitCode: ExitCode.BadConnection } refusal)
                 throw refusal;
-            console.Error.Line($"Failed to defragment etcd member[{endpoint}]. took {Took(start)}. ({CallErrors.Text(exception)})");
+            console.Error.Line($"Failed to defragment etcd member[{session.Display.Name(endpoint)}]. took {Took(start)}. ({CallErrors.Text(exception)})");
             return false;
         }
 
-        console.Out.Line($"Finished defragmenting etcd member[{endpoint}]. took {Took(start)}");
+        console.Out.Line($"Finished defragmenting etcd member[{session.Display.Name(endpoint)}]. took {Took(start)}");
         console.Out.Flush();
         return true;
     }

@@ -20,7 +20,11 @@ internal static class DowngradeCommands
 
     private static Command Make(GlobalFlags globals, string use, string summary, DowngradeAction action, bool takesTarget)
     {
-        Command command = new(use, summary) { Example = $"tenetctl downgrade {use.Replace("<TARGET_VERSION>", "3.5", StringComparison.Ordinal)}" };
+        Command command = new(use, summary)
+        {
+            ArgumentsWanted = takesTarget ? "too many arguments" : null,
+            Example = $"tenetctl downgrade {use.Replace("<TARGET_VERSION>", "3.5", StringComparison.Ordinal)}",
+        };
         command.Run = async invocation =>
         {
             DowngradeRequest request = new() { Action = action, Version = takesTarget ? Target(invocation.Arguments) : "" };
@@ -29,7 +33,7 @@ internal static class DowngradeCommands
             session.Display.Show(new()
             {
                 Message = response,
-                Simple = writer => writer.Line($"Downgrade {command.Name} success, cluster version {response.Version}"),
+                Simple = writer => writer.Line($"Downgrade {command.Name} success, cluster version {writer.Name(response.Version)}"),
             });
             return ExitCode.Success;
         };
@@ -54,7 +58,6 @@ internal static class DowngradeCommands
     {
         [] => throw new CommandException(ExitCode.BadArguments, "TARGET_VERSION not provided"),
         [""] => throw new CommandException(ExitCode.BadArguments, "target version not provided"),
-        [string version] => version,
-        _ => throw new CommandException(ExitCode.BadArguments, "too many arguments"),
+        _ => arguments[0],
     };
 }

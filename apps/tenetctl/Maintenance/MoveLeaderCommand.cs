@@ -11,13 +11,13 @@ internal static class MoveLeaderCommand
 {
     public static Command Create(GlobalFlags globals) => new("move-leader <member>", "Makes another member the leader, given by its name or ID")
     {
+        ArgumentsWanted = "move-leader command needs 1 argument",
         CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
         Group = CommandGroups.Cluster,
         Example = "tenetctl move-leader n2",
         Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "move-leader command needs 1 argument");
+            invocation.RequireArgument();
             await using Session session = await Session.OpenAsync(globals, invocation);
             ulong target = await new MemberIdentifier(invocation.Arguments[0]).ResolveAsync(session);
             foreach (string endpoint in globals.OtherEndpoints.Count > 0 ? await LeaderUrlsAsync(session) : session.Endpoints)

@@ -15,6 +15,7 @@ internal static class SnapshotCommands
 
     private static Command Status(GlobalFlags globals) => new("status <filename>", "[deprecated] Gets backend snapshot status of a given file")
     {
+        ArgumentsWanted = "snapshot status requires exactly one argument",
         Example = "tenetctl snapshot status backup.db -w table",
         Run = invocation =>
         {
@@ -37,6 +38,7 @@ internal static class SnapshotCommands
 
     private static Command Save(GlobalFlags globals) => new("save <filename>", "Stores an etcd node backend snapshot to a given file")
     {
+        ArgumentsWanted = "snapshot save expects one argument <filename>",
         Example = """
               # The database of one member, as it is now
               tenetctl --endpoints=127.0.0.1:2379 snapshot save /backup/etcd-snapshot.db
@@ -49,12 +51,11 @@ internal static class SnapshotCommands
             """,
         Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "snapshot save expects one argument <filename>");
-            string path = invocation.Arguments[0];
+            string path = invocation.RequireArgument();
             await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
             if (session.Endpoints.Count != 1)
                 throw new CommandException(ExitCode.Interrupted, $"snapshot must be requested to one selected node, not multiple [{string.Join(' ', session.Endpoints)}]");
+            await session.RequireMemberAsync(ExitCode.Interrupted);
             // There is no time limit for the transfer, unless the flag was given.
             TimeSpan? limit = globals.CommandTimeout.IsGiven ? globals.CommandTimeout.Value : null;
             string version = await new SnapshotDownload(session, path).RunAsync(new() { Timeout = limit });

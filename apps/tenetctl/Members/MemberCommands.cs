@@ -19,6 +19,8 @@ internal static class MemberCommands
     {
         Command command = new("add <memberName> [options]", "Adds a member into the cluster")
         {
+            // NameOf refuses more than one, with etcdctl's hint for a URL.
+            ArgumentsMax = Command.AnyNumber,
             Example = "tenetctl member add n4 --learner --peer-urls http://10.0.0.4:2380",
         };
         Flag<string> peerUrls = command.Flags.Text("peer-urls", "", "comma separated peer URLs for the new member.");
@@ -37,11 +39,12 @@ internal static class MemberCommands
 
     private static Command Remove(GlobalFlags globals) => new("remove <member>", "Removes a member, given by its name or ID")
     {
+        ArgumentsWanted = "member ID is not provided",
         CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
         Example = "tenetctl member remove n3\ntenetctl member remove 8e9e05c52164694d",
         Run = async invocation =>
         {
-            MemberIdentifier named = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
+            MemberIdentifier named = MemberIdentifier.OfArgument(invocation);
             await using Session session = await Session.OpenAsync(globals, invocation);
             ulong member = await named.ResolveAsync(session);
             var unenforcing = await Pki.RevocationWarnings.ForeseeAsync(session, globals, user: "");
@@ -72,13 +75,14 @@ internal static class MemberCommands
     {
         Command command = new("update <member> [options]", "Changes the peer URLs of a member, given by its name or ID")
         {
+            ArgumentsWanted = "member ID is not provided",
             CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
             Example = "tenetctl member update n3 --peer-urls http://10.0.0.9:2380",
         };
         Flag<string> peerUrls = command.Flags.Text("peer-urls", "", "comma separated peer URLs for the updated member.");
         command.Run = async invocation =>
         {
-            MemberIdentifier named = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
+            MemberIdentifier named = MemberIdentifier.OfArgument(invocation);
             MemberUpdateRequest request = new() { PeerURLs = { PeerUrls.Parse(peerUrls.Value) } };
             await using Session session = await Session.OpenAsync(globals, invocation);
             request.ID = await named.ResolveAsync(session);
@@ -115,11 +119,12 @@ internal static class MemberCommands
 
     private static Command Promote(GlobalFlags globals) => new("promote <member>", "Gives a vote to a learner, given by its name or ID")
     {
+        ArgumentsWanted = "member ID is not provided",
         CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
         Example = "tenetctl member promote n4",
         Run = async invocation =>
         {
-            MemberIdentifier named = MemberIdentifier.OfOnlyArgument(invocation.Arguments);
+            MemberIdentifier named = MemberIdentifier.OfArgument(invocation);
             await using Session session = await Session.OpenAsync(globals, invocation);
             ulong member = await named.ResolveAsync(session);
             MemberPromoteResponse response = await session.CallAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = member });

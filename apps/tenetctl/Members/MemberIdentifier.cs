@@ -31,9 +31,8 @@ internal sealed class MemberIdentifier
 
     /// <summary>Takes the only argument of a command.</summary>
     /// <exception cref="CommandException">There is none, or more than one.</exception>
-    public static MemberIdentifier OfOnlyArgument(IReadOnlyList<string> arguments) => arguments is [var only]
-        ? new(only, static problem => $"bad member ID arg ({problem}), expecting ID in Hex")
-        : throw new CommandException(ExitCode.BadArguments, "member ID is not provided");
+    public static MemberIdentifier OfArgument(Invocation invocation) =>
+        new(invocation.RequireArgument(), static problem => $"bad member ID arg ({problem}), expecting ID in Hex");
 
     /// <summary>Gets the member's ID. An ID that no member has is returned too, so that the cluster refuses it in its own words.</summary>
     /// <exception cref="CommandException">No member has the name, the text fits several members, or the members cannot be listed.</exception>

@@ -14,6 +14,7 @@ internal static class MemberReplaceCommand
     {
         Command command = new("replace <member> [options]", "Replaces a member by a new one")
         {
+            ArgumentsWanted = "member replace needs one argument: the name or ID of the old member",
             CompleteArgument = invocation => Completions.MembersAsync(globals, invocation),
             Description = """
                 Replaces a member, given by its name or ID, by a new one with other data and peer URLs. etcdctl does not have this command.
@@ -34,8 +35,7 @@ internal static class MemberReplaceCommand
         Flag<bool> asVoter = command.Flags.Switch("as-voter", false, "add the new member with its vote at once, because a standby has the place for a learner");
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "member replace needs one argument: the name or ID of the old member");
+            invocation.RequireArgument();
             string[] urls = PeerUrls.Parse(peerUrls.Value);
             await using Session session = await Session.OpenAsync(globals, invocation);
             using Interruption interruption = new(session.Cancellation);

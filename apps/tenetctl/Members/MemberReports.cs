@@ -50,7 +50,7 @@ internal static class MemberReports
             Simple = writer =>
             {
                 foreach (IReadOnlyList<string> row in rows)
-                    writer.Line(string.Join(", ", row));
+                    writer.Row(row);
             },
             Fields = writer => List(writer, response),
             Table = () => [["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"], .. rows],

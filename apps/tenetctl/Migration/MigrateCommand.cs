@@ -38,7 +38,7 @@ internal static class MigrateCommand
             await using Session session = await Session.OpenAsync(globals, invocation);
             session.Display.RequireOwnFormat();
             session.WritesWarnings = globals.Debug.Value;
-            Finding[] settings = await SettingsCheck.RunAsync(tenet.Value, invocation.Arguments);
+            Finding[] settings = SettingsCheck.Run(tenet.Value, invocation.Arguments);
             Assessment assessment = await AssessAsync(globals, session, http.Value, settings, new Course(back.Value, downtime.Value));
             session.Display.Show(MigrationReport.Of(assessment, line => session.InAdvice(WithOneMember(line, assessment, globals))));
             return assessment.Verdict.ExitCode;

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Tenet.CommandLine;
 
 namespace Tenet.Ctl.Migration;
 
@@ -10,16 +11,17 @@ internal static class SettingsCheck
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    public static async Task<Finding[]> RunAsync(string program, IReadOnlyList<string> files)
+    public static Finding[] Run(string program, IReadOnlyList<string> files)
     {
         if (files.Count == 0)
             return [];
-        if ((program.Length > 0 ? program : Find()) is not { } server)
+        if ((program.Length > 0 ? program : Programs.Find(Programs.OfTenet("tenet"), isTyped: false)) is not { } server)
             return Unchecked("the program tenet is neither beside tenetctl nor in PATH");
         try
         {
-            (int exitCode, string output) = await AskAsync(server, files);
-            Finding[] findings = [.. output.Split('\n', StringSplitOptions.TrimEntries).Select(Parse).OfType<Finding>()];
+            ProcessTextOutput run = Programs.Capture(server, ["check-settings", .. files], Limit);
+            int exitCode = run.ExitStatus.ExitCode;
+            Finding[] findings = [.. run.StandardOutput.Split('\n', StringSplitOptions.TrimEntries).Select(Parse).OfType<Finding>()];
             string? level = exitCode switch
             {
                 0 => Finding.Note,
@@ -40,25 +42,4 @@ internal static class SettingsCheck
 
     private static Finding[] Unchecked(string reason) =>
         [new(Finding.Unknown, Code, $"the settings were not checked: {reason}. Name a current tenet with --tenet, or run `tenet check-settings FILE` on the member's machine")];
-
-    /// <summary>.NET's own search would also take a program in the working directory.</summary>
-    private static string? Find() => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Prepend(AppContext.BaseDirectory)
-        .Select(static directory => Path.Combine(directory, OperatingSystem.IsWindows() ? "tenet.exe" : "tenet"))
-        .FirstOrDefault(static path => Path.IsPathRooted(path) && File.Exists(path));
-
-    private static async Task<(int ExitCode, string Output)> AskAsync(string server, IReadOnlyList<string> files)
-    {
-        using Process process = Process.Start(new ProcessStartInfo(server, ["check-settings", .. files]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        try
-        {
-            Task<string> output = process.StandardOutput.ReadToEndAsync();
-            await Task.WhenAll(output, process.StandardError.BaseStream.CopyToAsync(Stream.Null), process.WaitForExitAsync()).WaitAsync(Limit);
-            return (process.ExitCode, await output);
-        }
-        finally
-        {
-            process.Kill();
-        }
-    }
 }

@@ -14,14 +14,14 @@ internal static class MakeMirrorCommand
     {
         Command command = new("make-mirror [options] <destination>", "Copies keys to another cluster, and keeps them up to date")
         {
+            ArgumentsWanted = "make-mirror takes one destination argument",
             Group = CommandGroups.Copies,
             Example = "tenetctl make-mirror --prefix /app/ 10.0.1.1:2379",
         };
         MirrorFlags flags = new(command.Flags);
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "make-mirror takes one destination argument");
+            invocation.RequireArgument();
             if (flags.NoDestinationPrefix.Value && flags.DestinationPrefix.Value.Length > 0)
                 throw new CommandException(ExitCode.BadArguments, "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
             // The destination may need them, even if the source does not.

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Tenet.Client;
-using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -44,7 +43,7 @@ internal sealed class Mirror(Session session, TenetClient destination, MirrorFla
         while (true)
         {
             RangeResponse page = await session.TryCallAsync(
-                KvMethods.Range, new() { Key = next, RangeEnd = end, Limit = PageSize, Revision = revision }, CallOptions.None);
+                KvMethods.Range, new() { Key = next, RangeEnd = end, Limit = PageSize, Revision = revision }, Session.Endless);
             revision = revision == 0 ? page.Header.Revision : revision;
             foreach (Protocol.Mvccpb.KeyValue pair in page.Kvs)
                 await PutAsync(pair.Key, pair.Value);
@@ -94,7 +93,7 @@ internal sealed class Mirror(Session session, TenetClient destination, MirrorFla
     {
         if (_pending.Success.Count == 0)
             return;
-        await destination.Invoker.UnaryAsync(KvMethods.Txn, _pending, CallOptions.None, session.Cancellation);
+        await destination.Invoker.UnaryAsync(KvMethods.Txn, _pending, Session.Endless, session.Cancellation);
         _pending.Success.Clear();
     }
 

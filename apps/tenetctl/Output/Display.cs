@@ -4,7 +4,7 @@ using Tenet.CommandLine;
 namespace Tenet.Ctl.Output;
 
 /// <summary>Prints results in the requested format.</summary>
-internal sealed class Display(OutputFormat format, bool isHex, OutputWriter output)
+internal sealed class Display(OutputFormat format, bool isHex, OutputWriter output, bool isTerminal = false)
 {
     private bool _textIsTable;
 
@@ -27,6 +27,9 @@ internal sealed class Display(OutputFormat format, bool isHex, OutputWriter outp
         _textIsTable = true;
     }
 
+    /// <summary>Gets a name or a key as it is printed. Scripts get its bytes. A terminal would obey its control characters, so it gets them escaped.</summary>
+    public string Name(string name) => isTerminal ? TerminalText.Name(name) : name;
+
     /// <summary>Prints a result and flushes the output, because a reader may wait for it.</summary>
     /// <exception cref="CommandException">The result does not support the format.</exception>
     public void Show(Report report)
@@ -35,10 +38,10 @@ internal sealed class Display(OutputFormat format, bool isHex, OutputWriter outp
         {
             case OutputFormat.Simple:
             case OutputFormat.Table when _textIsTable && report.Table is null:
-                report.Simple(new(output, IsHex, ValuesOnly));
+                report.Simple(new(output, IsHex, ValuesOnly, Name));
                 break;
             case OutputFormat.Fields when report.Fields is { } fields:
-                fields(new(output, IsHex));
+                fields(new(output, IsHex, Name));
                 break;
             case OutputFormat.Json when report.StreamedJson is { } streamed:
                 streamed(output);
@@ -61,7 +64,7 @@ internal sealed class Display(OutputFormat format, bool isHex, OutputWriter outp
                 break;
             case OutputFormat.Table when report.Table is { } table:
                 IReadOnlyList<IReadOnlyList<string>> lines = table();
-                output.Write(TextTable.Draw(lines[0], [.. lines.Skip(1)]));
+                output.Write(TextTable.Draw(lines[0], [.. lines.Skip(1).Select(line => line.Select(Name).ToArray())]));
                 output.Write(string.Concat(report.BelowTable.Select(static line => line + "\n")));
                 break;
             default:

@@ -6,7 +6,7 @@ using Tenet.Protocol.Mvccpb;
 namespace Tenet.Ctl.Output;
 
 /// <summary>Writes the fields format: one line <c>"Name" : value</c> for each field.</summary>
-internal sealed class FieldsWriter(OutputWriter output, bool isHex)
+internal sealed class FieldsWriter(OutputWriter output, bool isHex, Func<string, string> printed)
 {
     /// <summary>Writes the header, if there is one. The revision is left out if it is 0.</summary>
     public void Header(ResponseHeader? header)
@@ -30,6 +30,9 @@ internal sealed class FieldsWriter(OutputWriter output, bool isHex)
     }
 
     public void Value(string name, object value) => output.Line($"\"{name}\" : {(value is bool truth ? (truth ? "true" : "false") : value)}");
+
+    /// <summary>Writes texts without quotes, as Go prints a list.</summary>
+    public void List(string name, IEnumerable<string> texts) => Value(name, $"[{string.Join(' ', texts.Select(printed))}]");
 
     public void Quoted(string name, string text) => Value(name, GoQuote.Text(text));
 

@@ -38,8 +38,6 @@ internal static class StatusCommand
 
     private static async Task<int> RunAsync(GlobalFlags globals, Invocation invocation, string? bundle)
     {
-        if (invocation.Arguments.Count > 0)
-            throw new CommandException(ExitCode.BadArguments, "status command takes no arguments");
         await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
         session.Display.RequireOwnFormat();
         TimeSpan limit = TimeSpan.FromSeconds(globals.CommandTimeout.IsGiven ? Math.Clamp(globals.CommandTimeout.Value.TotalSeconds, 0.001, 3_600) : 3);

@@ -22,7 +22,6 @@ internal static class CaCommands
     private static Command Status(GlobalFlags globals) => new("status", "Shows the trusted CAs, who has certificates of each, and when they expire")
     {
         Example = "tenetctl ca status",
-        CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()), session.InAdvice)),
     };
 
@@ -35,7 +34,6 @@ internal static class CaCommands
             old CA, it is retired by itself. Otherwise run `user issue` for those users, hand out the files, and run `ca retire`.
             """,
         Example = "tenetctl ca rotate",
-        CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, RotateAsync),
     };
 
@@ -44,7 +42,6 @@ internal static class CaCommands
         Command command = new("retire", "Ends the trust in the old CA, and closes the connections with its certificates")
         {
             Example = "tenetctl ca retire",
-            CheckArguments = PkiCalls.NoArguments,
         };
         Flag<bool> force = command.Flags.Switch("force", false, "also if members or users have no certificate of the new CA");
         command.Run = invocation =>

@@ -14,8 +14,6 @@ internal static class PkiCalls
 {
     private const string Unimplemented = "this needs a cluster that 'tenet init' has made; the endpoint is etcd, a proxy or an older Tenet";
 
-    public static string? NoArguments(IReadOnlyList<string> arguments) => arguments.Count > 0 ? "this command takes no arguments" : null;
-
     public static string TimeText(long seconds) => DateTimeOffset.FromUnixTimeSeconds(seconds).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 
     public static Task<TResponse> AskAsync<TRequest, TResponse>(this Session session, Route<TRequest, TResponse> route, TRequest request)

@@ -20,6 +20,7 @@ internal static class RevokeCommand
     /// <param name="revokeRole">In etcdctl, this name abbreviates that command.</param>
     public static Command Create(GlobalFlags globals, Command revokeRole) => new("revoke <user name>", "Ends all certificates that a user has got so far")
     {
+        ArgumentsMax = revokeRole.ArgumentsMax,
         YieldsAbbreviations = true,
         Description = """
             Ends all certificates that a user has got so far, and their connections. It needs a cluster that tenet init has made.

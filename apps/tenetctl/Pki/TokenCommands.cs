@@ -17,7 +17,6 @@ internal static class TokenCommands
         Command command = new("create", "Prints a new token for tenet join. It gives full access, to any number of machines")
         {
             Example = "tenetctl token create --ttl 1d",
-            CheckArguments = PkiCalls.NoArguments,
         };
         Flag<TimeSpan> lifetime = command.Flags.Duration("ttl", TimeSpan.FromHours(1), "time after which the token expires");
         command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session =>
@@ -35,7 +34,6 @@ internal static class TokenCommands
     private static Command List(GlobalFlags globals) => new("list", "Lists the IDs of the tokens, and when they expire")
     {
         Example = "tenetctl token list",
-        CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Listed(await session.AskAsync(Routes.PkiStatus, new PkiStatusRequest()))),
     };
 

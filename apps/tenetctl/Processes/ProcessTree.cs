@@ -14,18 +14,28 @@ internal static class ProcessTree
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Sends SIGTERM, waits until all have ended, and sends SIGKILL to those that take too long. Windows has only the last step.</summary>
-    public static async Task StopAsync(Process root)
+    /// <summary>Waits for the process. After either token it sends SIGTERM to the whole tree, and waits until all of it has ended.</summary>
+    /// <param name="root">The process.</param>
+    /// <param name="asked">They may take as long as they need.</param>
+    /// <param name="lost">Those that take too long from then on get SIGKILL. Windows has only that, at once.</param>
+    public static async Task WaitAsync(Process root, CancellationToken asked, CancellationToken lost)
     {
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(asked, lost);
+        await root.WaitForExitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (root.HasExited)
+            return;
+
         // An orphan gets another parent, so they are found before any of them ends.
         HashSet<Identity> running = Running([], root.Id);
         foreach (int id in running.Select(static one => one.Id).Prepend(root.Id).Distinct())
             PosixProcess.AskToEnd(id);
-        long startedAt = Stopwatch.GetTimestamp();
-        while (!OperatingSystem.IsWindows() && (running.Count > 0 || !root.HasExited) && Stopwatch.GetElapsedTime(startedAt) < Grace)
+        long heldAt = Stopwatch.GetTimestamp();
+        while (!OperatingSystem.IsWindows() && (running.Count > 0 || !root.HasExited) && Stopwatch.GetElapsedTime(heldAt) < Grace)
         {
-            await Task.Delay(Pause);
+            await Task.Delay(Pause, CancellationToken.None);
             running = Running(running);
+            if (!lost.IsCancellationRequested)
+                heldAt = Stopwatch.GetTimestamp();
         }
 
         foreach (int id in running.Select(static one => one.Id).Concat(root.HasExited ? [] : [root.Id]).Distinct())

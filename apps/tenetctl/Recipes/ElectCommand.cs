@@ -16,6 +16,7 @@ internal static class ElectCommand
     {
         Command command = new("elect <election-name> [proposal]", "Observes and participates in leader election")
         {
+            ArgumentsWanted = "elect takes one election name argument and an optional proposal argument",
             Group = CommandGroups.Concurrency,
             Example = "tenetctl elect /app/locks/scheduler host-1\ntenetctl elect /app/locks/scheduler --listen",
         };
@@ -23,8 +24,7 @@ internal static class ElectCommand
         command.Run = async invocation =>
         {
             IReadOnlyList<string> arguments = invocation.Arguments;
-            if (arguments.Count is not (1 or 2))
-                throw new CommandException(ExitCode.BadArguments, "elect takes one election name argument and an optional proposal argument");
+            invocation.RequireArgument();
             if (arguments.Count == 1 != listen.Value)
                 throw new CommandException(ExitCode.BadArguments, listen.Value ? "proposal given but -l is set" : "no proposal argument but -l not set");
             Interruption.Prepare();
@@ -41,7 +41,7 @@ internal static class ElectCommand
     {
         await using Leadership leadership = await Waiting.ForAsync(
             session, () => session.Client.Elections.CampaignAsync(name, RawText.Encode(proposal).AsMemory(), null, interrupted));
-        session.Display.Show(KeyReports.Get(await session.CallAsync(KvMethods.Range, new() { Key = Keys.Bytes.Of(leadership.Key) }, CallOptions.None)));
+        session.Display.Show(KeyReports.Get(await session.CallAsync(KvMethods.Range, new() { Key = Keys.Bytes.Of(leadership.Key) }, Session.Endless)));
         await Waiting.HoldAsync("elect: session expired", leadership.Lost, interrupted);
         return ExitCode.Success;
     }
@@ -55,7 +55,7 @@ internal static class ElectCommand
             await foreach (KeyValue leader in session.Client.Elections.ObserveAsync(name, interrupted))
             {
                 // Read again for the response to print, which may already contain the next change.
-                RangeResponse now = await session.CallAsync(KvMethods.Range, new() { Key = Google.Protobuf.ByteString.CopyFrom(leader.Key.Span) }, CallOptions.None);
+                RangeResponse now = await session.CallAsync(KvMethods.Range, new() { Key = Google.Protobuf.ByteString.CopyFrom(leader.Key.Span) }, Session.Endless);
                 if (now.Kvs.Count == 0 || now.Kvs[0].ModRevision == shown)
                     continue;
                 shown = now.Kvs[0].ModRevision;

@@ -1,5 +1,4 @@
 using Tenet.Client;
-using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -22,7 +21,7 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
 
     private readonly Flag<long> _seconds = flags.Integer("ttl", StandardSeconds, "timeout for session");
     private readonly Flag<TimeSpan> _wait = flags.Duration("wait", TimeSpan.Zero, "give up with exit code 75 if the lock is still taken after this time; 0 means at once (default: wait for ever)");
-    private readonly Flag<bool> _stopsOnLoss = flags.Switch("stop-on-loss", false, "if the lock is lost, stop the command and its children, and exit with 76");
+    private readonly Flag<bool> _stopsOnLoss = flags.Switch("stop-on-loss", false, "has no effect: a lost lock always stops the command");
     private readonly Flag<bool> _who = flags.Switch("who", false, "do not take the lock, but list who holds it and the locks below its name, and who waits");
 
     /// <summary>etcdctl's flags that stood behind the name of the command.</summary>
@@ -36,12 +35,13 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
             Description = """
                 Acquires a named lock, and holds it while the command runs, or else until Ctrl+C. The exit code is the command's.
 
-                Put -- before the command, so that it gets its own flags. If the lock is lost, a warning says so, and the command goes on.
-                --stop-on-loss sends it SIGTERM instead, and SIGKILL 5 s later.
+                Put -- before the command, so that it gets its own flags. It inherits --context.
+
+                If the lock is lost, the command and its children get SIGTERM, and SIGKILL 5 s later. The exit code is then 76.
                 """,
             Example = """
                 tenetctl lock /app/locks/deploy -- ./deploy.sh
-                tenetctl lock /app/locks/report --wait 0 --stop-on-loss -- ./report.sh --daily
+                tenetctl lock /app/locks/report --wait 0 -- ./report.sh --daily
                 tenetctl lock /app/locks/ --who
                 """,
         };
@@ -51,16 +51,16 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
         return command;
     }
 
-    private static async Task<int> HoldAsync(Session session, HeldLock held, int lostCode, CancellationToken interrupted)
+    private static async Task<int> HoldAsync(Session session, HeldLock held, CancellationToken interrupted)
     {
-        RangeResponse own = await session.CallAsync(KvMethods.Range, new() { Key = Keys.Bytes.Of(held.Key) }, CallOptions.None);
+        RangeResponse own = await session.CallAsync(KvMethods.Range, new() { Key = Keys.Bytes.Of(held.Key) }, Session.Endless);
         if (own.Kvs.Count == 0)
             throw new CommandException(ExitCode.Error, "lock lost on init");
 
         // etcdctl prints an empty value here, and scripts read that.
         own.Kvs[0].Value = Google.Protobuf.ByteString.Empty;
         session.Display.Show(KeyReports.Get(own));
-        await Waiting.HoldAsync("session expired", held.Lost, interrupted, lostCode);
+        await Waiting.HoldAsync("session expired", held.Lost, interrupted);
         return ExitCode.Success;
     }
 
@@ -89,18 +89,16 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
         Interruption.Prepare();
         foreach (Flag flag in _late.Distinct())
             Warn(invocation.Console, $"--{flag.Name} is taken as a flag of tenetctl, and the command does not get it. To pass it on, put -- before the command");
-        await using Session session = await Session.OpenAsync(globals, invocation);
+        await using Session session = await (_wait.IsGiven ? Session.OpenBoundedAsync(globals, invocation) : Session.OpenAsync(globals, invocation));
         string name = invocation.Arguments is [var first, ..] ? first : "";
         if (_who.Value)
             return await LockQueues.ShowAsync(session, name);
         using Interruption interruption = new(session.Cancellation);
         string[] command = [.. invocation.Arguments.Skip(1)];
-        if (command.Length > 0 && globals.IgnoredVariables.Count > 0)
-            Warn(session.Console, $"--context is only for the lock. The command still gets {string.Join(", ", globals.IgnoredVariables)}");
         await using HeldLock held = await AcquireAsync(session, name, command, interruption.Token);
         return command.Length > 0
-            ? await RunAsync(session, name, held, command)
-            : await HoldAsync(session, held, _stopsOnLoss.Value ? OwnExitCode.LockLost : ExitCode.Error, interruption.Token);
+            ? await RunAsync(session, name, held, command, interruption.Token)
+            : await HoldAsync(session, held, interruption.Token);
     }
 
     private void Check(IReadOnlyList<string> arguments)
@@ -109,7 +107,7 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
             throw new CommandException(ExitCode.BadArguments, "lock takes a lock name argument and an optional command to execute");
         if (_wait.Value < TimeSpan.Zero || _wait.Value > WaitMax)
             throw new CommandException(ExitCode.BadArguments, $"--wait must be between 0 and {WaitMax.Days}d. To wait for ever, leave it out");
-        if (_who.Value && (arguments.Count > 1 || _wait.IsGiven || _stopsOnLoss.Value))
+        if (_who.Value && (arguments.Count > 1 || _wait.IsGiven))
             throw new CommandException(ExitCode.BadArguments, "--who takes no lock, so it takes only a name");
     }
 
@@ -129,20 +127,25 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
             ?? throw new CommandException(OwnExitCode.LockTaken, $"the lock {GoQuote.Text(name)} is held{await LockQueues.ByWhomAsync(session, name)}");
     }
 
-    private async Task<int> RunAsync(Session session, string name, HeldLock held, string[] command)
+    private async Task<int> RunAsync(Session session, string name, HeldLock held, string[] command, CancellationToken interrupted)
     {
-        (string, string)[] variables = [("ETCD_LOCK_KEY", held.Key), ("ETCD_LOCK_REV", $"{held.FencingRevision}")];
-        Task<ChildResult> running = ChildProcess.RunAsync(session.Console, command, variables, _stopsOnLoss.Value ? held.Lost : default);
+        if (interrupted.IsCancellationRequested)
+            throw new CommandException(ExitCode.Error, Waiting.Canceled);
+        if (held.Lost.IsCancellationRequested)
+            throw new CommandException(OwnExitCode.LockLost, "the command was not started, because the lock was lost");
+        (string, string?)[] variables = [("ETCD_LOCK_KEY", held.Key), ("ETCD_LOCK_REV", $"{held.FencingRevision}"), .. ContextChoice.ForChild(globals)];
+        Task<ChildResult> running = ChildProcess.RunAsync(session.Console, command, variables, held.Lost);
         await ((Task)running).WaitAsync(held.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (held.Lost.IsCancellationRequested)
         {
-            string outcome = _stopsOnLoss.Value ? "Stopping the command" : "The command goes on; --stop-on-loss would stop it";
-            Warn(session.Console, $"the lock {GoQuote.Text(name)} is lost, and another client may take it. {outcome}");
+            // This may be the thread that cancels the token. Output that nobody reads must not keep it from stopping the command.
+            await Task.Yield();
+            Warn(session.Console, $"the lock {GoQuote.Text(name)} is lost, and another client may take it. Stopping the command");
+            await running;
+            throw new CommandException(OwnExitCode.LockLost, "the command was stopped, because the lock was lost");
         }
 
         ChildResult result = await running;
-        if (result.WasStopped)
-            throw new CommandException(OwnExitCode.LockLost, "the command was stopped, because the lock was lost");
         return result.Problem is { } problem ? throw new CommandException(result.ExitCode, problem) : ExitCode.Success;
     }
 }

@@ -8,7 +8,7 @@ namespace Tenet.Ctl.Recipes;
 /// <summary>Common parts of locks and elections: waiting until it is held, and holding it.</summary>
 internal static class Waiting
 {
-    private const string Canceled = "context canceled";
+    public const string Canceled = "context canceled";
 
     /// <summary>Waits, and converts failures to errors of the command.</summary>
     /// <exception cref="CommandException">The wait failed or was interrupted.</exception>
@@ -34,11 +34,11 @@ internal static class Waiting
 
     /// <summary>Holds it until the user interrupts the command.</summary>
     /// <exception cref="CommandException">It was lost.</exception>
-    public static async Task HoldAsync(string lostText, CancellationToken lost, CancellationToken interrupted, int lostCode = ExitCode.Error)
+    public static async Task HoldAsync(string lostText, CancellationToken lost, CancellationToken interrupted)
     {
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(lost, interrupted);
         await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!interrupted.IsCancellationRequested)
-            throw new CommandException(lostCode, lostText);
+            throw new CommandException(ExitCode.Error, lostText);
     }
 }

@@ -40,7 +40,6 @@ internal static class QuotaCommands
     private static Command List(GlobalFlags globals) => new("list", "Lists the quotas, and how full they are")
     {
         Example = "tenetctl quota list",
-        CheckArguments = PkiCalls.NoArguments,
         Run = invocation => PkiCalls.RunAsync(globals, invocation, ListAsync, Unimplemented),
     };
 

@@ -23,6 +23,7 @@ internal static class SpaceCommand
     {
         Command command = new("usage [options] [prefix]", "Shows which prefixes and keys take the space and get the writes")
         {
+            ArgumentsWanted = "usage command takes at most one argument, the prefix",
             Group = CommandGroups.Space,
             YieldsAbbreviations = true,
             Description = $"""
@@ -45,8 +46,6 @@ internal static class SpaceCommand
         SpaceFlags flags = new(command.Flags);
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count > 1)
-                throw new CommandException(ExitCode.BadArguments, "usage command takes at most one argument, the prefix");
             SpaceRequest request = flags.RequestFor(invocation.Arguments is [var prefix] ? prefix : "");
             await using Session session = await Session.OpenAsync(globals, invocation, isForOneMember: true);
             session.WritesWarnings = globals.Debug.Value;

@@ -64,7 +64,12 @@ internal static class ConditionLine
         rest = rest[(length + 1)..].TrimStart();
         int blank = rest.IndexOfAny(' ', '\t');
         comparison = (blank < 0 ? rest : rest[..blank]).ToString();
-        return blank > 0 && GoUnquote.TryRead(rest[blank..].TrimStart(), out value, out _);
+        if (blank <= 0)
+            return false;
+
+        // Words behind the value may be meant as another condition.
+        rest = rest[blank..].Trim();
+        return GoUnquote.TryRead(rest, out value, out length) && length == rest.Length;
     }
 
     private static long Number(string line, string value, int radix) => GoParse.TrySigned(value, radix, out long number, out _)

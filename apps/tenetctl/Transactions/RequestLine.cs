@@ -22,7 +22,7 @@ internal static class RequestLine
                 case "put":
                     PutFlags put = new(set);
                     // The input contains the rest of the transaction, not a value.
-                    return new() { RequestPut = PutCommand.Request(put, Arguments(), new InputReader(Stream.Null)) };
+                    return new() { RequestPut = PutCommand.Request(put, Arguments(), static () => []) };
                 case "get":
                     GetFlags get = new(set);
                     return new() { RequestRange = GetCommand.Request(get, Arguments()) };
@@ -38,6 +38,8 @@ internal static class RequestLine
 
         throw new CommandException(ExitCode.InvalidInput, $"invalid txn request: {line}");
 
-        IReadOnlyList<string> Arguments() => set.Parse(words[1..]).Arguments;
+        IReadOnlyList<string> Arguments() => set.Parse(words[1..]).Arguments is { Count: <= 2 } arguments
+            ? arguments
+            : throw new CommandException(ExitCode.InvalidInput, $"invalid txn request: {words[0]} takes at most 2 arguments. Put quotes around one that has spaces");
     }
 }

@@ -1,4 +1,3 @@
-using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -10,10 +9,14 @@ namespace Tenet.Ctl.Transactions;
 /// <summary><c>txn</c>: reads conditions and requests from standard input, in blocks that end with an empty line.</summary>
 internal static class TxnCommand
 {
+    /// <summary>A short line counts as this long, because its request takes more memory than its text.</summary>
+    private const int LineBytesMin = 128;
+
     public static Command Create(GlobalFlags globals)
     {
         Command command = new("txn [options]", "Runs several requests as one transaction, under conditions")
         {
+            ArgumentsWanted = "txn command does not accept argument",
             Group = CommandGroups.KeyValue,
             Description = """
                 Reads a transaction from standard input and carries it out as one.
@@ -34,27 +37,25 @@ internal static class TxnCommand
         Flag<bool> interactive = command.Flags.Switch("interactive", 'i', false, "Input transaction in interactive mode");
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count > 0)
-                throw new CommandException(ExitCode.BadArguments, "txn command does not accept argument");
             await using Session session = await Session.OpenAsync(globals, invocation);
-            TxnRequest request = await ReadAsync(invocation, interactive.Value);
-            session.Display.Show(KeyReports.Txn(await session.CallAsync(KvMethods.Txn, request, CallOptions.None)));
+            TxnRequest request = await ReadAsync(invocation, interactive.Value, globals.InputBytesMax);
+            session.Display.Show(KeyReports.Txn(await session.CallAsync(KvMethods.Txn, request)));
             return ExitCode.Success;
         };
         return command;
     }
 
-    private static async Task<TxnRequest> ReadAsync(Invocation invocation, bool prompts)
+    private static async Task<TxnRequest> ReadAsync(Invocation invocation, bool prompts, int bytesLeft)
     {
         TxnRequest request = new();
         Prompt("compares:");
-        foreach (string line in Block(invocation.Console.In))
+        foreach (string line in Block())
             request.Compare.Add(ConditionLine.Parse(line));
         Prompt("success requests (get, put, del):");
-        foreach (string line in Block(invocation.Console.In))
+        foreach (string line in Block())
             request.Success.Add(await RequestLine.ParseAsync(line, invocation));
         Prompt("failure requests (get, put, del):");
-        foreach (string line in Block(invocation.Console.In))
+        foreach (string line in Block())
             request.Failure.Add(await RequestLine.ParseAsync(line, invocation));
         return request;
 
@@ -65,20 +66,21 @@ internal static class TxnCommand
             invocation.Console.Out.Line(text);
             invocation.Console.Out.Flush();
         }
-    }
 
-    /// <summary>Reads the lines up to the next empty one. Errors in a line are reported before the next one is read.</summary>
-    private static IEnumerable<string> Block(InputReader input)
-    {
-        while (true)
+        // The lines up to the next empty one. Errors in a line are reported before the next one is read.
+        IEnumerable<string> Block()
         {
-            string line = input.ReadLine(out bool ended);
-            if (ended)
-                throw new CommandException(ExitCode.InvalidInput, "EOF");
-            line = line.Trim();
-            if (line.Length == 0)
-                yield break;
-            yield return line;
+            while (true)
+            {
+                string line = invocation.Console.In.ReadLine(bytesLeft, out bool ended) ?? throw GlobalFlags.InputTooLong();
+                if (ended)
+                    throw new CommandException(ExitCode.InvalidInput, "EOF");
+                bytesLeft -= Math.Max(line.Length, LineBytesMin);
+                line = line.Trim();
+                if (line.Length == 0)
+                    yield break;
+                yield return line;
+            }
         }
     }
 }

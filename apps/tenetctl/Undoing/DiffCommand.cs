@@ -15,6 +15,7 @@ internal static class DiffCommand
     {
         Command command = new("diff [prefix] (--only <revision> | --from <time or revision>) [options]", "Shows what changes did to keys, or how keys differ between two times")
         {
+            ArgumentsWanted = "diff command needs one argument as prefix; \"\" means all keys. Put a time with spaces in quotes",
             Group = CommandGroups.Past,
             YieldsAbbreviations = true,
             Description = """
@@ -44,7 +45,7 @@ internal static class DiffCommand
             {
                 [string one] => one,
                 [] when selector.IsAimed => "",
-                _ => throw new CommandException(ExitCode.BadArguments, "diff command needs one argument as prefix; \"\" means all keys. Put a time with spaces in quotes"),
+                _ => throw invocation.Command.WrongArguments(0),
             };
             Selection selection = selector.Read(prefix, needsStart: true);
             await using Session session = await Session.OpenAsync(globals, invocation);

@@ -25,6 +25,7 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
     {
         Command command = new("history [prefix] [options]", "Lists who changed which keys, and when")
         {
+            ArgumentsWanted = "history takes one prefix. Put a pattern, or a time with spaces, in quotes",
             Group = CommandGroups.Past,
             YieldsAbbreviations = true,
             Description = """
@@ -50,8 +51,6 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
 
     private async Task<int> RunAsync(Invocation invocation)
     {
-        if (invocation.Arguments.Count > 1)
-            throw new CommandException(ExitCode.BadArguments, "history takes one prefix. Put a pattern, or a time with spaces, in quotes");
         string prefix = invocation.Arguments is [string one] ? one : "";
         Selection selection = _selector.Read(prefix, needsStart: false);
         await using Session session = await Session.OpenAsync(globals, invocation);

@@ -13,6 +13,8 @@ namespace Tenet.Ctl.Undoing;
 /// <summary><c>rollback</c></summary>
 internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
 {
+    private const string ArgumentsWanted = "rollback command needs one argument as prefix, or --all. Put a time with spaces in quotes";
+
     private readonly SelectorFlags _selector = new(flags) { SinceAlias = flags.Text("to", "", "the state to go back to: a revision, a time, how long ago it was, or a point") };
     private readonly Flag<bool> _all = flags.Switch("all", false, "roll back all keys of the cluster, instead of a prefix");
     private readonly Flag<bool> _keepLeased = flags.Switch("keep-leased", false, "neither change nor delete keys that have a lease");
@@ -26,6 +28,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
     {
         Command command = new("rollback [prefix] (--only <revision> | --to <time or revision>) [options]", "Undoes changes, or makes keys what they were at a time")
         {
+            ArgumentsWanted = ArgumentsWanted,
             Group = CommandGroups.Past,
             YieldsAbbreviations = true,
             Description = """
@@ -117,6 +120,6 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
         ([""], false) => throw new CommandException(ExitCode.BadArguments, "the prefix is empty. To roll back all keys of the cluster, add --all"),
         ([string prefix], false) => prefix,
         (_, true) => throw new CommandException(ExitCode.BadArguments, "`--all` and a prefix cannot be set at the same time, choose one"),
-        _ => throw new CommandException(ExitCode.BadArguments, "rollback command needs one argument as prefix, or --all. Put a time with spaces in quotes"),
+        _ => throw new CommandException(ExitCode.BadArguments, ArgumentsWanted),
     };
 }

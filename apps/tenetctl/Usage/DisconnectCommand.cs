@@ -21,6 +21,7 @@ internal static class DisconnectCommand
     {
         Command command = new("disconnect <caller>", "Closes a caller's connections to the members with given endpoints")
         {
+            ArgumentsWanted = $"disconnect command needs one caller: {Forms}",
             Group = CommandGroups.Health,
             Description = $"""
                 Closes a caller's connections to the members with given endpoints, which ends its calls and watches.
@@ -38,7 +39,7 @@ internal static class DisconnectCommand
         ClusterEndpoints endpoints = new(command.Flags);
         command.Run = async invocation =>
         {
-            DisconnectRequest request = new() { Caller = Caller(invocation.Arguments) };
+            DisconnectRequest request = new() { Caller = Caller(invocation.RequireArgument()) };
             await using Session session = await Session.OpenAsync(globals, invocation);
             // Checked first, because closing cannot be undone.
             session.Display.RequireOwnFormat();
@@ -66,15 +67,13 @@ internal static class DisconnectCommand
         return command;
     }
 
-    private static ByteString Caller(IReadOnlyList<string> arguments)
+    private static ByteString Caller(string caller)
     {
-        if (arguments.Count != 1)
-            throw new CommandException(ExitCode.BadArguments, $"disconnect command needs one caller: {Forms}");
-        if (arguments[0].Split(':', 2) is not [("user" or "cert" or "address") and string kind, { Length: > 0 } who])
-            throw new CommandException(ExitCode.BadArguments, $"{GoQuote.Text(arguments[0])} is not a caller: use {Forms}");
+        if (caller.Split(':', 2) is not [("user" or "cert" or "address") and string kind, { Length: > 0 } who])
+            throw new CommandException(ExitCode.BadArguments, $"{GoQuote.Text(caller)} is not a caller: use {Forms}");
         if (kind == "address" && who != "local" && (who.StartsWith('[') || !IPAddress.TryParse(who, out _)))
             throw new CommandException(ExitCode.BadArguments, $"{GoQuote.Text(who)} is not an IP address: give it without a port or brackets");
-        byte[] name = PrintedText.TryParse(arguments[0]) ?? throw new CommandException(ExitCode.BadArguments, @"the caller has an invalid escape: write a backslash as \\");
+        byte[] name = PrintedText.TryParse(caller) ?? throw new CommandException(ExitCode.BadArguments, @"the caller has an invalid escape: write a backslash as \\");
         return UnsafeByteOperations.UnsafeWrap(name);
     }
 

@@ -18,6 +18,7 @@ internal static class TopCommand
     {
         Command command = new("top [options]", "Shows who uses the members with given endpoints, and how much")
         {
+            ArgumentsWanted = "top command takes no arguments",
             Group = CommandGroups.Health,
             Description = """
                 Shows the callers, methods and key prefixes that use each member most, and its latest slow or failed calls.
@@ -38,8 +39,6 @@ internal static class TopCommand
         Flag<bool> totals = command.Flags.Switch("totals", false, "show totals since the member's start instead of rates");
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count > 0)
-                throw new CommandException(ExitCode.BadArguments, "top command takes no arguments");
             if (!RowOrder.Names.Contains(sort.Value))
                 throw new CommandException(ExitCode.BadArguments, $"--sort must be one of {string.Join(", ", RowOrder.Names)}");
             if (limit.Value < 0)

@@ -19,10 +19,10 @@ internal static class AuthCommands
 
     private static Command Enable(GlobalFlags globals) => new("enable", "Enables authentication")
     {
+        ArgumentsWanted = "auth enable command does not accept any arguments",
         Example = "tenetctl auth enable",
         Run = async invocation =>
         {
-            RefuseArguments(invocation);
             await using Session session = await Session.OpenAsync(globals, invocation);
             try
             {
@@ -47,10 +47,10 @@ internal static class AuthCommands
 
     private static Command Disable(GlobalFlags globals) => new("disable", "Disables authentication")
     {
+        ArgumentsWanted = "auth disable command does not accept any arguments",
         Example = "tenetctl auth disable --user root",
         Run = async invocation =>
         {
-            RefuseArguments(invocation);
             await using Session session = await Session.OpenAsync(globals, invocation);
             await session.CallAsync(AuthMethods.AuthDisable, new AuthDisableRequest());
             invocation.Console.Out.Line("Authentication Disabled");
@@ -60,10 +60,10 @@ internal static class AuthCommands
 
     private static Command Status(GlobalFlags globals) => new("status", "Returns authentication status")
     {
+        ArgumentsWanted = "auth status command does not accept any arguments",
         Example = "tenetctl auth status",
         Run = async invocation =>
         {
-            RefuseArguments(invocation);
             await using Session session = await Session.OpenAsync(globals, invocation);
             AuthStatusResponse response = await session.CallAsync(AuthMethods.AuthStatus, new AuthStatusRequest());
             session.Display.Show(new()
@@ -78,10 +78,4 @@ internal static class AuthCommands
             return ExitCode.Success;
         },
     };
-
-    private static void RefuseArguments(Invocation invocation)
-    {
-        if (invocation.Arguments.Count > 0)
-            throw new CommandException(ExitCode.BadArguments, $"auth {invocation.Command.Name} command does not accept any arguments");
-    }
 }

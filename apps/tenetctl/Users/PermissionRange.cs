@@ -21,6 +21,8 @@ internal sealed class PermissionRange(FlagSet flags, string verb)
         bool isOpen = arguments.Count == 1 || arguments[0].Length == 0;
         if (isOpen && _prefix.Value && _fromKey.Value)
             throw new CommandException(ExitCode.BadArguments, OneOfBoth);
+        if (arguments is ["", { Length: > 0 }])
+            throw new CommandException(ExitCode.BadArguments, "an empty key takes no endkey. Name the first key of the range");
         // A key cannot be empty, so an empty argument means all keys from the smallest one on.
         if (arguments[0].Length == 0)
             return (KeyRanges.Zero, _prefix.Value || _fromKey.Value ? KeyRanges.Zero : ByteString.Empty);

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -19,45 +18,47 @@ internal static class RoleCommands
 
     private static Command Add(GlobalFlags globals) => new("add <role name>", "Adds a new role")
     {
+        ArgumentsWanted = "role add command requires role name as its argument",
         Example = "tenetctl role add reader",
         Run = async invocation =>
         {
-            string role = OnlyName(invocation);
+            string role = invocation.RequireArgument();
             return await UserCommands.ChangeAsync(globals, invocation, AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = role }, static response => response.Header, $"Role {role} created");
         },
     };
 
     private static Command Delete(GlobalFlags globals) => new("delete <role name>", "Deletes a role")
     {
+        ArgumentsWanted = "role delete command requires role name as its argument",
         Example = "tenetctl role delete reader",
         Run = async invocation =>
         {
-            string role = OnlyName(invocation);
+            string role = invocation.RequireArgument();
             return await UserCommands.ChangeAsync(globals, invocation, AuthMethods.RoleDelete, new AuthRoleDeleteRequest { Role = role }, static response => response.Header, $"Role {role} deleted");
         },
     };
 
     private static Command Get(GlobalFlags globals) => new("get <role name>", "Gets detailed information of a role")
     {
+        ArgumentsWanted = "role get command requires role name as its argument",
         Example = "tenetctl role get reader",
         Run = async invocation =>
         {
-            string role = OnlyName(invocation);
+            string role = invocation.RequireArgument();
             await using Session session = await Session.OpenAsync(globals, invocation);
-            session.Display.Show(RoleReports.Role(role, await session.CallAsync(AuthMethods.RoleGet, new AuthRoleGetRequest { Role = role }, CallOptions.None)));
+            session.Display.Show(RoleReports.Role(role, await session.CallAsync(AuthMethods.RoleGet, new AuthRoleGetRequest { Role = role })));
             return ExitCode.Success;
         },
     };
 
     private static Command List(GlobalFlags globals) => new("list", "Lists all roles")
     {
+        ArgumentsWanted = "role list command requires no arguments",
         Example = "tenetctl role list",
         Run = async invocation =>
         {
-            if (invocation.Arguments.Count > 0)
-                throw new CommandException(ExitCode.BadArguments, "role list command requires no arguments");
             await using Session session = await Session.OpenAsync(globals, invocation);
-            session.Display.Show(RoleReports.List(await session.CallAsync(AuthMethods.RoleList, new AuthRoleListRequest(), CallOptions.None)));
+            session.Display.Show(RoleReports.List(await session.CallAsync(AuthMethods.RoleList, new AuthRoleListRequest())));
             return ExitCode.Success;
         },
     };
@@ -110,7 +111,4 @@ internal static class RoleCommands
         "READWRITE" => PermissionType.Readwrite,
         _ => throw new CommandException(ExitCode.BadArguments, $"invalid permission type: {text}"),
     };
-
-    private static string OnlyName(Invocation invocation) =>
-        invocation.Arguments is [string name] ? name : throw new CommandException(ExitCode.BadArguments, $"role {invocation.Command.Name} command requires role name as its argument");
 }

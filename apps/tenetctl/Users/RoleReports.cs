@@ -18,7 +18,7 @@ internal static class RoleReports
         Message = response,
         Simple = writer =>
         {
-            writer.Line($"Role {name}");
+            writer.Line($"Role {writer.Name(name)}");
             bool everything = name == Root && response.Perm.Count == 0;
             writer.Line("KV Read:");
             Ranges(writer, everything, response.Perm.Where(static permission => permission.PermType != PermissionType.Write));
@@ -43,7 +43,7 @@ internal static class RoleReports
         Simple = writer =>
         {
             foreach (string role in response.Roles)
-                writer.Line(role);
+                writer.Line(writer.Name(role));
         },
         Fields = writer =>
         {
@@ -57,15 +57,15 @@ internal static class RoleReports
         if (everything)
             writer.Line("\t[, <open ended>");
         foreach (Permission permission in permissions)
-            writer.Line("\t" + Range(permission));
+            writer.Line("\t" + Range(writer, permission));
     }
 
-    private static string Range(Permission permission)
+    private static string Range(SimpleWriter writer, Permission permission)
     {
-        string key = RawText.Decode(permission.Key.Span);
+        string key = writer.Name(permission.Key.Span);
         if (permission.RangeEnd.IsEmpty)
             return key;
-        string range = permission.RangeEnd == KeyRanges.Zero ? $"[{key}, <open ended>" : $"[{key}, {RawText.Decode(permission.RangeEnd.Span)})";
+        string range = permission.RangeEnd == KeyRanges.Zero ? $"[{key}, <open ended>" : $"[{key}, {writer.Name(permission.RangeEnd.Span)})";
         bool isPrefix = !permission.Key.IsEmpty && permission.RangeEnd == PrefixRange.EndOf(permission.Key);
         return isPrefix ? $"{range} (prefix {key})" : range;
     }

@@ -21,6 +21,7 @@ internal static class UserCommands
     {
         Command command = new("add <user name or user:password> [options]", "Adds a new user")
         {
+            ArgumentsWanted = "user add command requires user name as its argument",
             Example = "tenetctl user add shop",
         };
         Flag<bool> interactive = command.Flags.Switch("interactive", true, "Read password from stdin instead of interactive terminal");
@@ -28,7 +29,7 @@ internal static class UserCommands
         Flag<bool> without = command.Flags.Switch("no-password", false, "Create a user without password (CN based auth only)");
         command.Run = async invocation =>
         {
-            string name = OnlyName(invocation, "user add command requires user name as its argument");
+            string name = invocation.RequireArgument();
             AuthUserAddRequest request = new() { Name = name, Options = new() { NoPassword = without.Value } };
             if (!without.Value)
             {
@@ -50,13 +51,14 @@ internal static class UserCommands
 
     private static Command Delete(GlobalFlags globals) => new("delete <user name>", "Deletes a user")
     {
+        ArgumentsWanted = "user delete command requires user name as its argument",
         Example = "tenetctl user delete shop",
         Run = async invocation =>
         {
-            string name = OnlyName(invocation, "user delete command requires user name as its argument");
+            string name = invocation.RequireArgument();
             await using Session session = await Session.OpenAsync(globals, invocation);
             var unenforcing = await RevocationWarnings.ForeseeAsync(session, globals, name);
-            AuthUserDeleteResponse response = await session.CallAsync(AuthMethods.UserDelete, new AuthUserDeleteRequest { Name = name }, CallOptions.None);
+            AuthUserDeleteResponse response = await session.CallAsync(AuthMethods.UserDelete, new AuthUserDeleteRequest { Name = name });
             RevocationWarnings.Write(session, unenforcing);
             return Show(session, response, response.Header, $"User {name} deleted");
         },
@@ -66,14 +68,15 @@ internal static class UserCommands
     {
         Command command = new("get <user name> [options]", "Gets detailed information of a user")
         {
+            ArgumentsWanted = "user get command requires user name as its argument",
             Example = "tenetctl user get shop --detail",
         };
         Flag<bool> detail = command.Flags.Switch("detail", false, "Show permissions of roles granted to the user");
         command.Run = async invocation =>
         {
-            string name = OnlyName(invocation, "user get command requires user name as its argument");
+            string name = invocation.RequireArgument();
             await using Session session = await Session.OpenAsync(globals, invocation);
-            AuthUserGetResponse user = await session.CallAsync(AuthMethods.UserGet, new AuthUserGetRequest { Name = name }, CallOptions.None);
+            AuthUserGetResponse user = await session.CallAsync(AuthMethods.UserGet, new AuthUserGetRequest { Name = name });
             if (!detail.Value)
             {
                 session.Display.Show(new()
@@ -81,18 +84,18 @@ internal static class UserCommands
                     Message = user,
                     Simple = writer =>
                     {
-                        writer.Line($"User: {name}");
-                        writer.Line($"Roles:{string.Concat(user.Roles.Select(static role => " " + role))}");
+                        writer.Line($"User: {writer.Name(name)}");
+                        writer.Line($"Roles:{string.Concat(user.Roles.Select(role => " " + writer.Name(role)))}");
                     },
                 });
                 return ExitCode.Success;
             }
 
-            invocation.Console.Out.Line($"User: {name}");
+            invocation.Console.Out.Line($"User: {session.Display.Name(name)}");
             foreach (string role in user.Roles)
             {
                 invocation.Console.Out.Line();
-                AuthRoleGetResponse permissions = await session.CallAsync(AuthMethods.RoleGet, new AuthRoleGetRequest { Role = role }, CallOptions.None);
+                AuthRoleGetResponse permissions = await session.CallAsync(AuthMethods.RoleGet, new AuthRoleGetRequest { Role = role });
                 session.Display.Show(RoleReports.Role(role, permissions));
             }
 
@@ -103,20 +106,19 @@ internal static class UserCommands
 
     private static Command List(GlobalFlags globals) => new("list", "Lists all users")
     {
+        ArgumentsWanted = "user list command requires no arguments",
         Example = "tenetctl user list",
         Run = async invocation =>
         {
-            if (invocation.Arguments.Count > 0)
-                throw new CommandException(ExitCode.BadArguments, "user list command requires no arguments");
             await using Session session = await Session.OpenAsync(globals, invocation);
-            AuthUserListResponse response = await session.CallAsync(AuthMethods.UserList, new AuthUserListRequest(), CallOptions.None);
+            AuthUserListResponse response = await session.CallAsync(AuthMethods.UserList, new AuthUserListRequest());
             session.Display.Show(new()
             {
                 Message = response,
                 Simple = writer =>
                 {
                     foreach (string user in response.Users)
-                        writer.Line(user);
+                        writer.Line(writer.Name(user));
                 },
             });
             return ExitCode.Success;
@@ -127,12 +129,13 @@ internal static class UserCommands
     {
         Command command = new("passwd <user name> [options]", "Changes password of user")
         {
+            ArgumentsWanted = "user passwd command requires user name as its argument",
             Example = "tenetctl user passwd shop",
         };
         Flag<bool> interactive = command.Flags.Switch("interactive", true, "If true, read password from stdin instead of interactive terminal");
         command.Run = async invocation =>
         {
-            string name = OnlyName(invocation, "user passwd command requires user name as its argument");
+            string name = invocation.RequireArgument();
             AuthUserChangePasswordRequest request = new() { Name = name, Password = NewPassword.Read(invocation.Console, name, interactive.Value) };
             return await ChangeAsync(globals, invocation, AuthMethods.UserChangePassword, request, static response => response.Header, "Password updated");
         };
@@ -141,10 +144,11 @@ internal static class UserCommands
 
     private static Command GrantRole(GlobalFlags globals) => new("grant-role <user name> <role name>", "Grants a role to a user")
     {
+        ArgumentsWanted = "user grant command requires user name and role name as its argument",
         Example = "tenetctl user grant-role shop reader",
         Run = async invocation =>
         {
-            (string user, string role) = UserAndRole(invocation, "user grant command requires user name and role name as its argument");
+            (string user, string role) = UserAndRole(invocation);
             AuthUserGrantRoleRequest request = new() { User = user, Role = role };
             return await ChangeAsync(globals, invocation, AuthMethods.UserGrantRole, request, static response => response.Header, $"Role {role} is granted to user {user}");
         },
@@ -152,10 +156,11 @@ internal static class UserCommands
 
     private static Command RevokeRole(GlobalFlags globals) => new("revoke-role <user name> <role name>", "Revokes a role from a user")
     {
+        ArgumentsWanted = "user revoke-role requires user name and role name as its argument",
         Example = "tenetctl user revoke-role shop reader",
         Run = async invocation =>
         {
-            (string user, string role) = UserAndRole(invocation, "user revoke-role requires user name and role name as its argument");
+            (string user, string role) = UserAndRole(invocation);
             AuthUserRevokeRoleRequest request = new() { Name = user, Role = role };
             return await ChangeAsync(globals, invocation, AuthMethods.UserRevokeRole, request, static response => response.Header, $"Role {role} is revoked from user {user}");
         },
@@ -168,7 +173,7 @@ internal static class UserCommands
         where TResponse : class, IMessage
     {
         await using Session session = await Session.OpenAsync(globals, invocation);
-        TResponse response = await session.CallAsync(method, request, CallOptions.None);
+        TResponse response = await session.CallAsync(method, request);
         return Show(session, response, header(response), done);
     }
 
@@ -177,15 +182,12 @@ internal static class UserCommands
         session.Display.Show(new()
         {
             Message = response,
-            Simple = writer => writer.Line(done),
+            Simple = writer => writer.Line(writer.Name(done)),
             Fields = writer => writer.Header(header),
         });
         return ExitCode.Success;
     }
 
-    private static string OnlyName(Invocation invocation, string refusal) =>
-        invocation.Arguments is [string name] ? name : throw new CommandException(ExitCode.BadArguments, refusal);
-
-    private static (string User, string Role) UserAndRole(Invocation invocation, string refusal) =>
-        invocation.Arguments is [string user, string role] ? (user, role) : throw new CommandException(ExitCode.BadArguments, refusal);
+    private static (string User, string Role) UserAndRole(Invocation invocation) =>
+        invocation.Arguments is [string user, string role] ? (user, role) : throw invocation.Command.WrongArguments(invocation.Arguments.Count);
 }

@@ -18,12 +18,14 @@ internal static class WatchCommand
         WatchFlags flags = new(command.Flags);
         command.Run = async invocation =>
         {
+            if (flags.Interactive.Value && invocation.Arguments.Count > 0)
+                throw new CommandException(ExitCode.BadArguments, "watch --interactive takes no arguments. Type them in its lines");
             WatchVariables variables = WatchVariables.OfProcess();
             WatchOrder? order = flags.Interactive.Value ? null : WatchOrder.Of(flags, new(invocation.Arguments, invocation.ArgumentsBeforeDash), variables);
             await using Session session = await Session.OpenAsync(globals, invocation, WatchVariables.KeyName, WatchVariables.RangeEndName);
             ProcessSignals.Register();
             BrokenPipe.EndsProcess(invocation.Console);
-            using WatchPrinter printer = new(session);
+            using WatchPrinter printer = new(session, globals);
             await using WatchStream stream = new(session.Calls, printer.ShowAsync, session.Cancellation);
             if (order is null)
                 throw await InteractAsync(session, stream, printer, invocation, variables);
@@ -48,7 +50,7 @@ internal static class WatchCommand
             List<string> words = Words.Split(line);
             if (words.Count == 0)
                 Say($"Invalid command: {line} (watch and progress supported)");
-            else if (words[0] == "progress")
+            else if (words is ["progress"])
                 await stream.AskProgressAsync();
             else if (words[0] != "watch")
                 Say($"Invalid command {line} (only support watch)");

@@ -37,10 +37,11 @@ internal sealed record WatchOrder(WatchCreateRequest Request, IReadOnlyList<stri
 
         if (keys.Count == 0)
             throw Refused(BadNumber);
+        if (keys.Count > 2)
+            throw Refused($"{BadNumber} (watch takes a key and a range end; put -- before a command)");
         if (keys.Count == 2 && flags.Prefix.Value)
             throw Refused("`range_end` and `--prefix` are mutually exclusive");
-        // Further words are ignored, as in etcdctl.
-        (Google.Protobuf.ByteString key, Google.Protobuf.ByteString end) = KeyRanges.Of(keys.Count == 2 ? keys : [keys[0]], flags.Prefix.Value, false);
+        (Google.Protobuf.ByteString key, Google.Protobuf.ByteString end) = KeyRanges.Of(keys, flags.Prefix.Value, false);
         return new(
             new()
             {

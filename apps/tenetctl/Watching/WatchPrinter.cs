@@ -6,7 +6,7 @@ using Tenet.Protocol.Mvccpb;
 namespace Tenet.Ctl.Watching;
 
 /// <summary>Prints the events of a watch and runs its command for each of them.</summary>
-internal sealed class WatchPrinter(Session session) : IDisposable
+internal sealed class WatchPrinter(Session session, GlobalFlags globals) : IDisposable
 {
     // In interactive mode, one watch can print from the archive while others get events.
     private readonly SemaphoreSlim _turn = new(1);
@@ -55,6 +55,7 @@ internal sealed class WatchPrinter(Session session) : IDisposable
                 ("ETCD_WATCH_EVENT_TYPE", GoQuote.Text(WatchReports.Name(one.Type))),
                 ("ETCD_WATCH_KEY", GoQuote.Bytes(one.Kv.Key.Span)),
                 ("ETCD_WATCH_VALUE", GoQuote.Bytes(one.Kv.Value.Span)),
+                .. ContextChoice.ForChild(globals),
             ]);
         if (result.Problem is not { } problem)
             return;

@@ -27,7 +27,7 @@ internal static class BackupReading
             if (flags.WantsJson)
                 BackupFlags.WriteJson(invocation, json => WriteKeys(json, state, keys));
             else
-                WriteKeys(invocation.Console.Out, keys);
+                WriteKeys(invocation.Console, keys);
             return ExitCode.Success;
         });
         return command;
@@ -68,12 +68,13 @@ internal static class BackupReading
             .Where(static change => change.Kind != ChangeKind.Equal);
     }
 
-    private static void WriteKeys(OutputWriter output, IReadOnlyList<KeyValue> keys)
+    private static void WriteKeys(CommandConsole console, IReadOnlyList<KeyValue> keys)
     {
         foreach (KeyValue each in keys)
         {
-            output.Line(each.Key.Span);
-            output.Line(each.Value.Span);
+            string key = RawText.Decode(each.Key.Span);
+            console.Out.Line(console.OutputIsTerminal ? TerminalText.Name(key) : key);
+            console.Out.Line(each.Value.Span);
         }
     }
 

@@ -102,26 +102,18 @@ internal static class BackupServing
             "--data-dir", Path.Combine(directory, "data"), "--read-only", "--listen-client-urls", url, "--advertise-client-urls", url,
             "--listen-peer-urls", $"unix://{directory}/peers:0", "--log-level", "error", .. guards,
         ];
-        ProcessStartInfo start = new(Find(), arguments);
+        ProcessStartInfo start = new(Programs.OfTenet(Program), arguments);
 
         // These configure the real member. With them the program might start that one instead.
         foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("ETCD_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(name);
         try
         {
-            return Process.Start(start)!;
+            return Programs.Start(start);
         }
         catch (Win32Exception failure)
         {
             throw new CommandException(ExitCode.Error, $"cannot start {Program}: {failure.Message}. It has to be beside this program or in $PATH", failure);
         }
-    }
-
-    /// <summary>Returns a full path. Given only the name, .NET would start whatever has that name in the current directory.</summary>
-    private static string Find()
-    {
-        string name = OperatingSystem.IsWindows() ? $"{Program}.exe" : Program;
-        string[] places = [AppContext.BaseDirectory, .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)];
-        return places.Select(place => Path.Combine(place, name)).FirstOrDefault(File.Exists) ?? Path.Combine(AppContext.BaseDirectory, name);
     }
 }

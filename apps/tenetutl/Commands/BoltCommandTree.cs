@@ -42,7 +42,7 @@ internal static class BoltCommandTree
             PageItem(files, globals),
             Compact(files, globals));
 
-    private static Command VersionOf() => Simple("version", "print the current version of bbolt", 0, int.MaxValue, static (output, _) =>
+    private static Command VersionOf() => Simple("version", "print the current version of bbolt", 0, 0, static (output, _) =>
     {
         output.Line($"bbolt Version: {FormatVersion}");
         output.Line($"Go Version: none ({RuntimeInformation.FrameworkDescription})");
@@ -108,7 +108,7 @@ internal static class BoltCommandTree
             "compact [options] -o <dst-bbolt-file> <src-bbolt-file>",
             "creates a compacted copy of the database from source path to the destination path, preserving the original.",
             1,
-            int.MaxValue);
+            1);
         Flag<string> output = command.Flags.Text("output", 'o', "", "");
         output.IsRequired = true;
         Flag<long> transactionBytes = command.Flags.Integer("tx-max-size", 65536, "");
@@ -121,6 +121,7 @@ internal static class BoltCommandTree
     private static Command Takes(string use, string summary, int least, int most) => new(use, summary)
     {
         Example = $"tenetutl bbolt {ExampleOf(use.Split(' ')[0])}",
+        ArgumentsMax = most,
         CheckArguments = arguments => arguments.Count >= least && arguments.Count <= most ? null
             : most == int.MaxValue ? $"requires at least {least} arg(s), only received {arguments.Count}"
             : least == most ? $"accepts {least} arg(s), received {arguments.Count}"

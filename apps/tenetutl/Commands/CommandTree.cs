@@ -48,6 +48,7 @@ internal static class CommandTree
     }.Add(
         new Command("status <filename>", "Gets backend snapshot status of a given file")
         {
+            ArgumentsWanted = "snapshot status requires exactly one argument",
             Description = """
                 When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.
                 The items in the lists are hash, revision, total keys, total size, version.

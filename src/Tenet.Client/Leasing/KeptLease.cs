@@ -34,7 +34,7 @@ public sealed class KeptLease : IAsyncDisposable
     internal KeptLease(LeaseOrigin origin, KeepAliveLoop loop, Leases leases, TimeProvider time, ILogger log)
     {
         (Id, Epoch, _isOwn, _loop, _leases, _time, _log) = (origin.Grant.Id, origin.Epoch, origin.IsOwn, loop, leases, time, log);
-        Lost = _lost.Token;
+        (Lost, Observer) = (_lost.Token, origin.Observer);
 
         // LeaseAlarms sleeps in real time. Another clock may jump, and only its own timer notices that.
         if (time != TimeProvider.System)
@@ -80,6 +80,9 @@ public sealed class KeptLease : IAsyncDisposable
     internal string? LossReason { get; private set; }
 
     internal Epoch Epoch { get; }
+
+    /// <inheritdoc cref="LeaseOrigin.Observer"/>
+    internal Action<Protocol.Etcdserverpb.LeaseKeepAliveResponse>? Observer { get; }
 
     internal long Third => (long)TimeToLive.TotalMilliseconds / 3;
 

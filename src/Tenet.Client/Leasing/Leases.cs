@@ -51,20 +51,32 @@ public sealed class Leases
     /// </summary>
     /// <exception cref="CallException">NOT_FOUND: the lease does not exist.</exception>
     /// <exception cref="InvalidOperationException">This client already keeps the lease alive.</exception>
-    public async Task<KeptLease> KeepAliveAsync(long leaseId, CancellationToken cancellation = default)
+    public Task<KeptLease> KeepAliveAsync(long leaseId, CancellationToken cancellation = default) => KeepAliveAsync(leaseId, firstLimit: null, observer: null, cancellation);
+
+    /// <summary>The same, with a limit for the first renewal, and an <see cref="LeaseOrigin.Observer"/> that gets its answer too.</summary>
+    internal async Task<KeptLease> KeepAliveAsync(long leaseId, TimeSpan? firstLimit, Action<LeaseKeepAliveResponse>? observer, CancellationToken cancellation)
     {
         long askedAt = _invoker.Time.Milliseconds();
-        TimeSpan timeToLive = await KeepAliveOnceAsync(leaseId, cancellation).ConfigureAwait(false);
-        return _loop.Keep(new LeaseOrigin(new LeaseGrant(leaseId, timeToLive), askedAt, _history.Current, IsOwn: false), this);
+        LeaseKeepAliveResponse first = await RenewAsync(leaseId, firstLimit, cancellation).ConfigureAwait(false);
+        observer?.Invoke(first);
+        return _loop.Keep(new LeaseOrigin(new LeaseGrant(leaseId, TimeSpan.FromSeconds(first.TTL)), askedAt, _history.Current, IsOwn: false) { Observer = observer }, this);
     }
 
     /// <summary>Renews a lease once and returns its time to live.</summary>
     /// <exception cref="CallException">NOT_FOUND: the lease does not exist.</exception>
-    public async Task<TimeSpan> KeepAliveOnceAsync(long leaseId, CancellationToken cancellation = default)
+    public async Task<TimeSpan> KeepAliveOnceAsync(long leaseId, CancellationToken cancellation = default) =>
+        TimeSpan.FromSeconds((await RenewAsync(leaseId, limit: null, cancellation).ConfigureAwait(false)).TTL);
+
+    /// <param name="leaseId">The lease ID.</param>
+    /// <param name="limit">The time for all attempts together; null to give each the client's own limit.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    internal async Task<LeaseKeepAliveResponse> RenewAsync(long leaseId, TimeSpan? limit, CancellationToken cancellation)
     {
+        long? deadline = _invoker.Time.Milliseconds() + (long?)limit?.TotalMilliseconds;
         for (int failures = 0; ; failures++)
         {
-            RoutedDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = _invoker.Open(LeaseMethods.LeaseKeepAlive, _options, cancellation);
+            CallOptions options = deadline is { } last ? _options with { Timeout = TimeSpan.FromMilliseconds(Math.Max(1, last - _invoker.Time.Milliseconds())) } : _options;
+            RoutedDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = _invoker.Open(LeaseMethods.LeaseKeepAlive, options, cancellation);
             try
             {
                 await call.TryWriteAsync(new LeaseKeepAliveRequest { ID = leaseId }, cancellation).ConfigureAwait(false);
@@ -72,9 +84,9 @@ public sealed class Leases
                     throw FailureKinds.Typed(CallStatus.UnexpectedEnd());
                 if (!_history.Current.TryRecord(answer.Header, floor: 0))
                     await _history.ExamineAsync(call.Endpoint).WaitAsync(cancellation).ConfigureAwait(false);
-                return answer.TTL > 0 ? TimeSpan.FromSeconds(answer.TTL) : throw new CallException(EtcdErrors.LeaseNotFound.Code, EtcdErrors.LeaseNotFound.Message);
+                return answer.TTL > 0 ? answer : throw new CallException(EtcdErrors.LeaseNotFound.Code, EtcdErrors.LeaseNotFound.Message);
             }
-            catch (CallException end) when (StreamEnds.MayReopen(end, _invoker) && failures < 100)
+            catch (CallException end) when (StreamEnds.MayReopen(end, _invoker) && failures < 100 && !(_invoker.Time.Milliseconds() >= deadline))
             {
                 await StreamEnds.PauseAsync(failures, _invoker.Time, cancellation).ConfigureAwait(false);
             }

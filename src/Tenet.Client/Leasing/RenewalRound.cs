@@ -148,6 +148,7 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
         }
 
         _unanswered.Remove(answer.ID);
+        lease.Observer?.Invoke(answer);
         lease.Answered(SentAt, answer.TTL);
     }
 }

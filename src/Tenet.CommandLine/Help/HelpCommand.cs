@@ -8,11 +8,14 @@ internal static class HelpCommand
         return new Command("help [command]", "Help about any command")
         {
             Group = group,
+            ArgumentsMax = Command.AnyNumber,
             Description = $"Help provides help for any command in the application.\nSimply type {program.Root.Name} help [path to command] for full details.",
             Example = $"{program.Root.Name} help version",
             Run = invocation =>
             {
                 CommandSearch found = CommandSearch.Find(program.Root, invocation.Arguments);
+                if (found is { Problem: null, Rest.Count: > 0 })
+                    throw new CommandException(ExitCode.BadArguments, $"help takes only the name of a command. See '{found.Command.Path} --help'");
                 if (found.Problem is null)
                     invocation.Console.Out.Write(program.HelpOf(found.Command));
                 else

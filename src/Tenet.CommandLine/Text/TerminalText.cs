@@ -29,4 +29,8 @@ public static class TerminalText
 
         return safe.ToString();
     }
+
+    /// <summary>Gets a name or a key of <see cref="RawText"/> as one visible line. One with anything unprintable gets Go's escapes, and all others stay as they are.</summary>
+    internal static string Name(string name) =>
+        name.EnumerateRunes().All(static rune => rune != Rune.ReplacementChar && GoQuote.IsPrintable(rune)) ? name : GoQuote.Text(name)[1..^1];
 }

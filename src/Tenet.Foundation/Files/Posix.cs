@@ -304,10 +304,21 @@ internal static unsafe partial class Posix
 
     /// <summary>Gives a file the owner and the group of another (Linux).</summary>
     /// <returns>False if this process may not.</returns>
-    public static bool TryCopyOwner(string from, SafeFileHandle to)
+    public static bool TryCopyOwner(string from, SafeFileHandle to) => OwnerOf(from) is var (user, group) && fchown(to, user, group) == 0;
+
+    /// <summary>The owner and the group of what a path leads to (Linux); null if that cannot be told.</summary>
+    public static (uint User, uint Group)? OwnerOf(string path)
     {
         byte* status = stackalloc byte[StatxBytes];
-        return statx(CurrentDirectory, from, 0, StatxOwners, status) == 0 && fchown(to, *(uint*)(status + StatxUserOffset), *(uint*)(status + StatxGroupOffset)) == 0;
+        return statx(CurrentDirectory, path, 0, StatxOwners, status) == 0 ? (*(uint*)(status + StatxUserOffset), *(uint*)(status + StatxGroupOffset)) : null;
+    }
+
+    /// <summary>Makes all that was written to the file system of a path durable, also by other programs (Linux).</summary>
+    public static void SyncFileSystem(string path)
+    {
+        using SafeFileHandle file = TryOpen(path, OpenReadOnly, UnixFileMode.None) ?? throw Error("open", path);
+        if (syncfs(file) != 0)
+            throw Error("syncfs", path);
     }
 
     private static IOException Error(string call, string path)
@@ -324,6 +335,9 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fsync(SafeFileHandle file);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int syncfs(SafeFileHandle file);
 
     // The C function is variadic, which .NET cannot express. Apple's ARM64 reads such an argument from the stack, where the ninth goes. All others read it
     // as the third. So the mode is passed in both places, and each system ignores the other.

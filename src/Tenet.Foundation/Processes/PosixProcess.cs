@@ -13,6 +13,7 @@ public static partial class PosixProcess
     private const int CloseOnExecution = 1;
     private const int InterruptedError = 4;
     private const int Terminate = 15;
+    private const int Execute = 1;
     private const short PollWritable = 4;
     private const short PollError = 8;
     private const short PollHangUp = 16;
@@ -71,6 +72,12 @@ public static partial class PosixProcess
         if (!OperatingSystem.IsWindows())
             _ = kill(process, Terminate);
     }
+
+    /// <summary>True if this user may run the file. Windows has no such permission.</summary>
+    internal static bool MayRun(string path) => OperatingSystem.IsWindows() || access(path, Execute) == 0;
+
+    /// <summary>The system's words for a signal, such as "Terminated".</summary>
+    internal static string SignalText(int signal) => Marshal.PtrToStringUTF8(strsignal(signal)) ?? $"signal {signal}";
 
     /// <summary>Gives a signal a native handler, unless the runtime or a profiler handles it.</summary>
     internal static void HandleUnlessTaken(int signal, nint handler)
@@ -147,6 +154,12 @@ public static partial class PosixProcess
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int unsetenv(string name);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int access(string path, int mode);
+
+    [LibraryImport("libc")]
+    private static partial nint strsignal(int signal);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int poll(ref PollRequest requests, nuint count, int milliseconds);

@@ -44,9 +44,7 @@ internal static class OfflineCommands
     /// <summary><c>snapshot status</c>.</summary>
     public static int ShowStatus(IFileSystem files, Invocation invocation, string format, TimeSpan? lockTimeout, bool asEtcd35) => Guarded(() =>
     {
-        if (invocation.Arguments.Count != 1)
-            throw new CommandException(ExitCode.BadArguments, "snapshot status requires exactly one argument");
-        DataDirectory.RequireFile(files, invocation.Arguments[0]);
+        DataDirectory.RequireFile(files, invocation.RequireArgument());
         string supported = Format(format, "simple", "json", "fields", "table");
         new SnapshotStatusText(asEtcd35).Write(new SnapshotStatusReader(files, lockTimeout).Read(invocation.Arguments[0]), supported, invocation.Console.Out);
         return ExitCode.Success;

@@ -11,6 +11,7 @@ internal static class RestoreCommand
     {
         Command command = new("restore <filename> --data-dir {output dir} [options]", "Restores an etcd member snapshot to an etcd directory")
         {
+            ArgumentsWanted = "snapshot restore requires exactly one argument",
             Example = $"{tool} snapshot restore backup.db --data-dir restored",
         };
         RestoreFlags flags = new(command);
@@ -18,8 +19,7 @@ internal static class RestoreCommand
         Flag<string> sourceWal = command.Flags.Text("source-wal-dir", "", "Path to the WAL of the member whose own database is restored (the one beside it if none given)");
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "snapshot restore requires exactly one argument");
+            invocation.RequireArgument();
             flags.Check();
             using ProgressLine progress = new(invocation.Console);
             return await flags.RunAsync(files, invocation, progress, invocation.Arguments[0], skipHashCheck.Value, sourceWal: sourceWal.Value);

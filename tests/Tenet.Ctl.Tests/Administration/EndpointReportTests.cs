@@ -49,7 +49,6 @@ public sealed class EndpointReportTests
             "Leader" : 171
             "IsLearner" : false
             "RaftIndex" : 9
-            "RaftTerm" : 2
             "RaftAppliedIndex" : 8
             "Errors" : [one two]
             "Endpoint" : "127.0.0.1:2379"

@@ -72,8 +72,6 @@ public sealed class ContextTests : IDisposable
         Assert.Equal("site\nprod\n", (await RunAsync("get site")).Out);
         Assert.Contains("Context       staging", (await RunAsync("--context staging status")).Out, StringComparison.Ordinal);
 
-        (await RunAsync("--context staging lock a -- no-such-command")).Says(1, "The command still gets ETCDCTL_ENDPOINTS");
-
         // The warning is on the terminal while the request is still on its way.
         await staging.RelayAsync();
         await File.WriteAllTextAsync(_home["relay.json"], $$"""{"version": 1, "endpoints": ["{{staging.Endpoint}}"]}""");

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using Tenet.CommandLine;
@@ -83,6 +85,54 @@ public sealed class FailedConnectionTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_command_of_etcdctl_that_ends_by_itself_ends_in_time_and_names_the_cause(bool isSilent)
+    {
+        using TemporaryDirectory files = new();
+        using TcpListener silent = new(IPAddress.Loopback, 0);
+        silent.Start();
+        string endpoint = isSilent ? $"{silent.LocalEndpoint}" : $"127.0.0.1:{Ports.Next()}";
+        string[] others = ["watch", "lock", "elect", "make-mirror", "version", "options", "help", "completion", "snapshot restore", "snapshot status"];
+        string[] lines = [.. Examples(CommandTree.Create().Root), "lease keep-alive 1 --once", "lock a --who", "lock a --wait 0", "put a b --ttl 5", "del a --in-parts", "compaction now"];
+
+        string?[] wrong = await Task.WhenAll(lines.Select(async line =>
+        {
+            string cause = isSilent ? "" : "refused";
+            Task<(int, string)> running = RunAsync([$"--endpoints={endpoint}", .. line.Split(' ')], new(null), cause, line == "txn" ? "\nput a b\n\n\n" : "pw\npw\n");
+            if (await Task.WhenAny(running, Task.Delay(Eventually.Limit)) != running)
+                return $"{line} still waits";
+            (int code, string text) = await running;
+
+            // Like etcdctl's, it ends with 0 when it has lost its lease.
+            return (code != 0 || text.Contains("no longer kept alive", StringComparison.Ordinal)) && text.Contains(cause, StringComparison.Ordinal) ? null : $"{line} ends with {code}: {text}";
+        }));
+
+        Assert.True(wrong.All(static one => one is null), string.Join("\n\n", wrong.OfType<string>()));
+
+        IEnumerable<string> Examples(Command command) => command.Commands.SelectMany(Examples).Concat(command.Path.Split(' ', 2)[^1] switch
+        {
+            var name when command.Run is null || !EtcdctlCommands.Has(command) || others.Contains(name) => [],
+            "snapshot save" => [$"snapshot save {files["db"]}"],
+            "txn" => ["txn"],
+            _ => (string[])[command.Example.Split('\n').First(static line => line.StartsWith("tenetctl ", StringComparison.Ordinal))["tenetctl ".Length..]],
+        });
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public async Task The_time_for_typing_does_not_count()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        ToolRun run = await stage.RunAsync("txn --command-timeout=2s", static async () =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(2.1));
+            return "\nput a b\n\n\n";
+        });
+        run.Says(0, "SUCCESS");
+    }
+
     [Fact]
     public async Task Only_a_write_that_was_sent_and_not_answered_may_have_been_applied()
     {
@@ -123,7 +173,7 @@ public sealed class FailedConnectionTests
         .Concat(command.Run is null || EtcdctlCommands.Has(command) ? [] : [command.Path.Split(' ', 2)[1]]);
 
     /// <summary>On a busy machine, a short time may be over before the first attempt has failed. The command then gets more.</summary>
-    private static async Task<(int Code, string Text)> RunAsync(string[] words, ContextStore contexts, string cause)
+    private static async Task<(int Code, string Text)> RunAsync(string[] words, ContextStore contexts, string cause, string input = "")
     {
         for (int milliseconds = 500; ; milliseconds *= 3)
         {
@@ -131,8 +181,9 @@ public sealed class FailedConnectionTests
             using Screen screen = new(words.Contains("console") ? stop : null);
             if (words.Contains("console"))
                 stop.CancelAfter(Eventually.Limit);
+            using MemoryStream typed = new(Encoding.UTF8.GetBytes(input));
             string[] limited = [.. words, $"--command-timeout={milliseconds}ms", "--dial-timeout=30s"];
-            int code = await Task.Run(() => CommandTree.Create(contexts: contexts).RunAsync(limited, new CommandConsole(Stream.Null, screen, screen), stop.Token));
+            int code = await Task.Run(() => CommandTree.Create(contexts: contexts).RunAsync(limited, new CommandConsole(typed, screen, screen), stop.Token));
             string text = Regex.Replace(screen.Text, @"\s+", " ");
             if (text.Contains(cause, StringComparison.Ordinal) || milliseconds > 10_000 || !Regex.IsMatch(text, "deadline exceeded|in time"))
                 return (code, text);

@@ -27,11 +27,14 @@ public sealed class LockTests : IDisposable
         Assert.True(File.Exists(_directory["ran"]));
     }
 
-    [LinuxFact]
-    public async Task A_lost_lock_stops_the_command_and_what_it_has_started()
+    [LinuxTheory]
+    [InlineData("--ttl=10")]
+    [InlineData("--stop-on-loss")]
+    [InlineData("--stop-on-loss=false")]
+    public async Task A_lost_lock_stops_the_command_and_what_it_has_started(string flag)
     {
         await using Stage stage = await Stage.StartAsync();
-        Task<ToolRun> running = await StartJobAsync(stage, "--stop-on-loss", "sh -c 'trap \"touch cleaned; exit\" TERM; touch begun; while :; do sleep 0.05; done' 2>/dev/null; touch went-on");
+        Task<ToolRun> running = await StartJobAsync(stage, flag, "sh -c 'trap \"touch cleaned; exit\" TERM; touch begun; while :; do sleep 0.05; done' 2>/dev/null; touch went-on");
 
         await stage.DeleteAsync("/l/");
 
@@ -44,7 +47,7 @@ public sealed class LockTests : IDisposable
     public async Task A_command_that_ignores_the_request_to_stop_is_killed()
     {
         await using Stage stage = await Stage.StartAsync();
-        Task<ToolRun> running = await StartJobAsync(stage, "--stop-on-loss", "trap '' TERM; sleep 600 & echo $! > child; touch begun; wait");
+        Task<ToolRun> running = await StartJobAsync(stage, "--ttl=10", "trap '' TERM; sleep 600 & echo $! > child; touch begun; wait");
 
         await stage.DeleteAsync("/l/");
 
@@ -54,17 +57,17 @@ public sealed class LockTests : IDisposable
     }
 
     [LinuxFact]
-    public async Task Without_the_flag_the_loss_is_reported_at_once_and_the_command_decides_the_exit_code()
+    public async Task The_loss_is_reported_at_once_and_a_command_that_then_succeeds_does_not_hide_it()
     {
         await using Stage stage = await Stage.StartAsync();
         await using FileStream errors = new(_directory["errors"], FileMode.Create, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
-        string job = $"cd {_directory.Path}; touch begun; for i in $(seq 1200); do grep -q 'is lost' errors && exit 3; sleep 0.05; done";
+        string job = $"cd {_directory.Path}; trap '' TERM; touch begun; for i in $(seq 1200); do grep -q 'is lost' errors && touch seen && exit 0; sleep 0.05; done";
         Task<int> running = CommandTree.Create().RunAsync([$"--endpoints={stage.Endpoint}", "lock", "/l", "--", "sh", "-c", job], new(Stream.Null, Stream.Null, errors));
         await Eventually.TrueAsync("the job has begun", () => File.Exists(_directory["begun"]));
 
         await stage.DeleteAsync("/l/");
 
-        Assert.Equal(3, await running);
+        Assert.Equal((76, true), (await running, File.Exists(_directory["seen"])));
     }
 
     [LinuxFact]
