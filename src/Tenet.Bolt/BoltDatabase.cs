@@ -25,6 +25,7 @@ public sealed class BoltDatabase : IDisposable
     private readonly SemaphoreSlim _writer = new(1, 1);
     private readonly SequentialPageWriter _pageWriter = new(new byte[WriteBufferBytes]);
     private readonly VerifiedPages _verified = new();
+    private readonly MissingChecksums _missing = new();
     private PageLedger? _ledger;
 
     private readonly Lock _lock = new();
@@ -242,9 +243,35 @@ public sealed class BoltDatabase : IDisposable
     /// <summary>The map of the newest state; null if it has none, or if it is not used. Changes under <c>_lock</c>.</summary>
     internal PageMap? Map { get; private set; }
 
+    /// <summary>The number of pages that <see cref="AddChecksums"/> has to change.</summary>
+    internal int PagesWithoutChecksum => _missing.Count;
+
     /// <summary>Finds the free pages by reading and verifying all others once. Only before the first write.</summary>
     /// <exception cref="CorruptionException">A page is damaged, or cannot be read.</exception>
-    internal void ScanPages(ILeafVisitor? visitor = null) => TakeFreePages(FreePageScan.Load(_newest.Pages, NewPrefetch(), visitor));
+    internal void ScanPages(ILeafVisitor? visitor = null) => TakeFreePages(FreePageScan.Load(_newest.Pages, NewPrefetch(), visitor, _missing));
+
+    /// <summary>Gives checksums to the pages in which <see cref="ScanPages"/> has found none. Only before the first write.</summary>
+    /// <param name="mayGrow">Says whether the file may grow by so many bytes. Only a page that is full to its end needs that.</param>
+    /// <exception cref="IOException">Some pages have no checksum yet. The records are unchanged.</exception>
+    internal void AddChecksums(Func<long, bool> mayGrow)
+    {
+        if (_missing.Count == 0)
+            return;
+
+        // After this sync only checksums can get lost, so the next one may fail, as on a full disk that copies on write.
+        Sync();
+        try
+        {
+            _missing.WriteInPlace(_file, _newest.Pages);
+        }
+        finally
+        {
+            if (!_noSync)
+                _file.SyncData();
+        }
+
+        _missing.Rewrite(this, mayGrow);
+    }
 
     /// <summary>Reads and verifies the same pages, and changes nothing.</summary>
     /// <exception cref="CorruptionException">A page is damaged, or cannot be read.</exception>

@@ -45,6 +45,8 @@ public class BoltReadTransaction : IDisposable
     /// <summary>The root bucket, which contains the top-level buckets.</summary>
     internal BoltBucket Root { get; }
 
+    internal string Path => _database.Path;
+
     internal CommittedSnapshot Snapshot
     {
         get
@@ -107,6 +109,10 @@ public class BoltReadTransaction : IDisposable
             End(snapshot);
         GC.SuppressFinalize(this);
     }
+
+    /// <summary>Verifies the state, and begins to read its snapshot image.</summary>
+    /// <exception cref="Foundation.CorruptionException">A page is damaged, or cannot be read.</exception>
+    internal VerifiedImage OpenImage() => new(Snapshot.Pages, _database.NewPrefetch());
 
     internal PathPrefetch PrefetchOf(BoltBucket bucket) => new(Snapshot.Pages, _database.NewPrefetch(), bucket.RootPage);
 

@@ -1,33 +1,108 @@
 using Tenet.Bolt.Files;
 using Tenet.Bolt.Pages;
-using Tenet.Bolt.Space;
-using Tenet.Foundation;
 using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
 
 namespace Tenet.Bolt;
 
-/// <summary>Gives checksums to the pages that bbolt wrote, so that later damage to them is found too (docs/spec/storage.md, 4.1).</summary>
-internal static class MissingChecksums
+/// <summary>The pages of one state that bbolt wrote, and the two ways to give them checksums (docs/spec/storage.md, 4.1).</summary>
+/// <remarks>They are changed only after the whole state has been read, so a file that is found damaged stays as it is.</remarks>
+internal sealed class MissingChecksums
 {
-    /// <summary>Writes in place and does not sync, so it is only for a file that nobody uses yet. A page without space for a checksum gets none.</summary>
-    /// <exception cref="CorruptionException">The file is no database.</exception>
-    public static void Add(IFile file)
+    /// <summary>Each commit of a rewrite takes so many bytes of pages. The next one uses the pages that it has freed.</summary>
+    private const long StepBytes = 4 << 20;
+
+    /// <summary>A page that is written again may become two, and the branches above it are written too.</summary>
+    private const int GrowthFactor = 4;
+
+    private const double FillPercent = 0.9;
+
+    private readonly List<ulong> _withRoom = [];
+    private readonly Queue<FullPage> _full = [];
+
+    /// <summary>True if a page had no checksum, also one whose end only damage explains. Such a page gets none.</summary>
+    public bool HasSeenAny { get; private set; }
+
+    /// <summary>The number of pages that wait for a checksum.</summary>
+    public int Count => _withRoom.Count + _full.Count;
+
+    /// <summary>Looks at a page that has just been read, in the tree with this root.</summary>
+    public void Note(PageSource pages, ulong root, ulong id)
     {
-        Meta meta = MetaSelection.Read(file, out _);
-        if (file.Length < meta.Size)
-            throw new CorruptionException(file.Path, file.Length, $"{meta.HighWater} pages of {meta.PageSize} bytes", $"{file.Length} bytes");
-        using IFileMapping mapping = file.Map(file.Length);
-        PageSource pages = new(meta, mapping, verified: null, file.Path);
-        FreePages free = FreePageScan.Load(pages);
+        ReadOnlySpan<byte> page = pages.Unverified(id);
+        if (PageChecksum.IsPresent(page))
+            return;
+        HasSeenAny = true;
+        if (PageChecksum.IsMissing(page))
+            _withRoom.Add(id);
+        else if (PageChecksum.HasNoRoom(page))
+            _full.Enqueue(new FullPage(root, pages.PageAgain(id).Key(0).ToArray(), page.Length));
+    }
+
+    /// <summary>
+    /// Writes the checksums for which a page has room, without a sync. That takes no space. Each lies within one sector and replaces zeros, so after a
+    /// crash a page has its checksum or has none.
+    /// </summary>
+    public void WriteInPlace(IFile file, PageSource pages)
+    {
+        _withRoom.Sort();
+        PagePrefetch prefetch = new(file, pages.Meta.PageSize);
         Span<byte> end = stackalloc byte[PageChecksum.Bytes];
-        for (ulong id = 2; id < meta.HighWater; id += free.Contains(id) ? 1 : pages.CountOf(id))
+        for (ReadOnlySpan<ulong> next = [.. _withRoom]; !next.IsEmpty; next = next[1..])
         {
-            ReadOnlySpan<byte> page = free.Contains(id) ? [] : pages.Raw(id);
-            if (page.IsEmpty || !PageChecksum.IsMissing(page))
-                continue;
+            prefetch.Fetch(next, 1);
+            ReadOnlySpan<byte> page = pages.Unverified(next[0]);
+            prefetch.Fetch(next, pages.CountOf(next[0]));
             PageChecksum.Write(end, Crc32C.Compute(page[..^end.Length]));
-            file.Write(end, pages.OffsetOf(id) + page.Length - end.Length);
+            file.Write(end, pages.OffsetOf(next[0]) + page.Length - end.Length);
+        }
+
+        _withRoom.Clear();
+    }
+
+    /// <summary>Writes the pages without room again, in ordinary commits that change no record. Nothing else may have been committed since they were noted.</summary>
+    /// <param name="database">Their database.</param>
+    /// <param name="mayGrow">Says before each commit whether the file may grow by so many bytes.</param>
+    public void Rewrite(BoltDatabase database, Func<long, bool> mayGrow)
+    {
+        if (_full.Count == 0)
+            return;
+        Dictionary<ulong, byte[]> names = BucketsByRoot(database, out ulong top);
+        while (NextStep() is [_, ..] step && mayGrow(GrowthFactor * step.Sum(static page => page.Bytes)))
+        {
+            using BoltWriteTransaction transaction = database.BeginWrite();
+            foreach (FullPage page in step)
+            {
+                // etcd nests no buckets.
+                BoltBucket? bucket = page.Root == top ? transaction.Root : names.TryGetValue(page.Root, out byte[]? name) ? transaction.Bucket(name) : null;
+                bucket?.FillPercent = FillPercent;
+                bucket?.Tree.Touch(page.FirstKey);
+            }
+
+            transaction.Commit();
+            step.ForEach(_ => _full.Dequeue());
         }
     }
+
+    private static Dictionary<ulong, byte[]> BucketsByRoot(BoltDatabase database, out ulong top)
+    {
+        using BoltReadTransaction read = database.BeginRead();
+        top = read.Root.RootPage;
+        Dictionary<ulong, byte[]> names = [];
+        for (BoltCursor cursor = read.Cursor(); cursor.Next();)
+        {
+            if (read.Bucket(cursor.Key) is { } bucket)
+                names[bucket.RootPage] = cursor.Key.ToArray();
+        }
+
+        return names;
+    }
+
+    private List<FullPage> NextStep()
+    {
+        long bytes = 0;
+        return [.. _full.TakeWhile(page => (bytes += page.Bytes) - page.Bytes < StepBytes)];
+    }
+
+    private readonly record struct FullPage(ulong Root, byte[] FirstKey, long Bytes);
 }

@@ -136,7 +136,7 @@ public sealed class ChecksumTests
         using (Foundation.Files.IFile file = _files.Open(Databases.Path, Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite))
         {
             file.Write(bare, 0);
-            MissingChecksums.Add(file);
+            ImageFile.Verify(file, addsChecksums: true);
         }
 
         Assert.Equal(written, _files.ReadAll());

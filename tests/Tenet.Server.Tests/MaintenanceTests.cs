@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Tenet.Foundation.Files.Simulation;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Tests.Support;
@@ -9,6 +10,8 @@ namespace Tenet.Server.Tests;
 
 public sealed class MaintenanceTests
 {
+    private const string Database = "/data/member/snap/db";
+
     [Fact]
     public void Status_tells_where_the_member_is()
     {
@@ -40,6 +43,57 @@ public sealed class MaintenanceTests
         Assert.Equal(0UL, chunks.Items[^2].RemainingBytes);
         Assert.Equal((ulong)(image.Length - chunks.Items[0].Blob.Length), chunks.Items[0].RemainingBytes);
         Assert.Equal(0, image.Length % 4096);
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public void A_snapshot_of_a_damaged_database_gets_no_checksum_and_the_damage_is_reported(bool heals, bool isDuringTransfer)
+    {
+        using TestMember member = TestMember.Started(configure: options => options with { SelfHeal = heals });
+        member.Put("large", new string('x', 100_000) + "balance=1000");
+        member.Run(member.Member.Maintenance.Hash(new HashRequest(), member.Call));
+        long at = member.Disk.ReadFile(Database).AsSpan().IndexOf("balance=1000"u8);
+        if (!isDuringTransfer)
+            member.Disk.FlipBit(Database, at, 0);
+        int sent = 0;
+        CollectingWriter<SnapshotResponse, int> chunks = new(chunk =>
+        {
+            if (++sent == 1)
+                member.Disk.FlipBit(Database, at, 0);
+            return chunk.Blob.Length;
+        });
+
+        // The second call meets damage that is known.
+        for (int call = 0; call < 2; call++)
+        {
+            var refusal = Assert.Throws<RefusalException>(() => member.Run(member.Member.Maintenance.Snapshot(new SnapshotRequest(), chunks, member.Call)));
+            Assert.Equal(StatusCode.DataLoss, refusal.Error.Code);
+        }
+
+        Assert.Equal(isDuringTransfer, sent > 0);
+        Assert.DoesNotContain(SHA256.HashSizeInBytes, chunks.Items);
+        Assert.True(member.Member.Engine.Healing.Database.IsDamaged);
+        Assert.True(member.Log.Has("a call has met damaged data"));
+    }
+
+    [Fact]
+    public void A_start_gives_checksums_to_the_pages_that_etcd_wrote()
+    {
+        SimFileSystem disk = new();
+        using (TestMember first = TestMember.Started(disk))
+            first.Put("large", new string('x', 100_000) + "balance=1000");
+        byte[] content = disk.ReadFile(Database);
+        int at = content.AsSpan().IndexOf("balance=1000"u8);
+        int end = at + content.AsSpan(at).IndexOf("TnCk"u8);
+        content.AsSpan(end, 8).Clear();
+        disk.WriteFile(Database, content);
+
+        TestMember.Started(disk).Dispose();
+        disk.FlipBit(Database, at, 0);
+        Assert.Contains("a page with the checksum", Assert.ThrowsAny<Exception>(() => TestMember.Started(disk)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,24 +4,23 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Files;
+using Tenet.Foundation;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Offline.Output;
+using Tenet.Offline.Snapshots;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Maintenance;
 
 /// <summary>
-/// Downloads a member's database to a file. The temporary file <c>.part</c> is renamed after it is complete and synced, and then its
-/// directory is synced. Therefore a file with the final name is always a complete snapshot, and an older one is kept until then.
+/// Downloads a member's database to a file. The temporary file <c>.part</c> is renamed after it is synced and verified, and then its
+/// directory is synced. Therefore a file with the final name is always a sound snapshot, and an older one is kept until then.
 /// </summary>
 internal sealed class SnapshotDownload(Session session, string path)
 {
-    // The size of a database is a multiple of the sector size; the rest is the checksum that the server sends last.
-    private const int SectorSize = 512;
-    private const int ChecksumSize = 32;
-
     private readonly CommandConsole _console = session.Console;
     private readonly WarningLog _log = new(session.Console.Error);
     private readonly string _partPath = path + ".part";
@@ -39,11 +38,10 @@ internal sealed class SnapshotDownload(Session session, string path)
             _log.Write("info", "created temporary db file", ("path", _partPath));
             _log.Write("info", "fetching snapshot", ("endpoint", endpoint));
             long size = await FetchAsync(file.Draft, options);
-            if (size % SectorSize != ChecksumSize)
-                throw new CommandException(ExitCode.Interrupted, $"sha256 checksum not found [bytes: {size}]");
 
             // A disk that fails here is reported as a failed write.
             file.Draft.Sync();
+            VerifyPages(file.Draft, endpoint);
             _log.Write("info", "fetched snapshot",
                 ("endpoint", endpoint), ("size", ByteCounts.Format(size)), ("took", GoDuration.Format(Stopwatch.GetElapsedTime(start))), ("etcd-version", _version));
             Finish(file);
@@ -64,6 +62,7 @@ internal sealed class SnapshotDownload(Session session, string path)
     {
         using ProgressLine progress = new(_console);
         CopySpace space = CopySpace.Beside(OsFileSystem.Instance, _partPath);
+        using SnapshotChecksum checksum = new();
         long size = 0;
         await foreach (SnapshotResponse response in session.Calls.ServerStreamAsync(MaintenanceMethods.Snapshot, new SnapshotRequest(), options, session.Cancellation))
         {
@@ -73,11 +72,32 @@ internal sealed class SnapshotDownload(Session session, string path)
                 space.Require(response.Blob.Length + (long)response.RemainingBytes);
             space.Take(response.Blob.Length);
             file.WriteBehind(response.Blob.Span, size);
-            size += response.Blob.Length;
+            checksum.Append(response.Blob.Span);
+            size = checksum.Length;
             progress.Show($"{ByteCounts.Format(size)} of {ByteCounts.Format(size + (long)response.RemainingBytes)}");
         }
 
-        return size;
+        return checksum.Finish() is { } problem
+            ? throw new CommandException(ExitCode.Interrupted, $"{problem}. The snapshot has not arrived as it was sent, so {path} is unchanged. Try again")
+            : size;
+    }
+
+    /// <summary>etcd and older versions of Tenet send a damaged database with a checksum that fits it.</summary>
+    private void VerifyPages(IFile file, string endpoint)
+    {
+        try
+        {
+            SnapshotCheck.VerifyPages(file);
+        }
+        catch (CorruptionException damage)
+        {
+            throw new CommandException(ExitCode.Interrupted, $"the snapshot of {endpoint} is damaged, so {path} is unchanged. Save one from another member ({damage.Message})", damage);
+        }
+        catch (IOException failure)
+        {
+            // Some mounts of object stores cannot map a file.
+            _log.Write("warn", "verified only the final checksum, because the file cannot be read back", ("error", FileProblem.Text(failure)));
+        }
     }
 
     private DurableFile Open()

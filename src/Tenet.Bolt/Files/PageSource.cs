@@ -83,7 +83,8 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
             ThrowOutside(id, 0);
     }
 
-    private ReadOnlySpan<byte> Unverified(ulong id)
+    /// <summary>Gets a page with its continuation pages, and checks only its number and its length.</summary>
+    public ReadOnlySpan<byte> Unverified(ulong id)
     {
         ThrowIfOutside(id);
         ReadOnlySpan<byte> page = mapping.Slice(OffsetOf(id), _pageSize);

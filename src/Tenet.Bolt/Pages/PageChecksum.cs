@@ -26,6 +26,9 @@ internal static class PageChecksum
     /// <summary>True if a page has no checksum, but space for one.</summary>
     public static bool IsMissing(ReadOnlySpan<byte> page) => !page[^Bytes..].ContainsAnyExcept((byte)0) && !EndsWithin(page, Bytes);
 
+    /// <summary>True if the content of a page takes the place of a checksum. With the mark there, it is damage that makes the content look so long.</summary>
+    public static bool HasNoRoom(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt32LittleEndian(page[^Bytes..]) != Mark && EndsWithin(page, Bytes);
+
     /// <summary>Checks a page with its continuation pages, if it has a checksum.</summary>
     /// <exception cref="CorruptionException">The page has changed since it was written.</exception>
     public static void Verify(ReadOnlySpan<byte> page, string path, long offset)

@@ -13,11 +13,11 @@ namespace Tenet.Bolt.Space;
 /// </remarks>
 internal static class FreePageScan
 {
-    public static FreePages Load(PageSource pages, PagePrefetch? prefetch = null, ILeafVisitor? visitor = null)
-    {
-        FreePages reached = new TreeWalk(pages, prefetch, visitor).Run();
-        return pages.Meta.Freelist == Meta.NoFreelist ? Unreached(pages, reached) : ReadStored(pages, reached);
-    }
+    public static FreePages Load(PageSource pages, PagePrefetch? prefetch = null, ILeafVisitor? visitor = null, MissingChecksums? missing = null) =>
+        Rest(pages, new TreeWalk(pages, prefetch, visitor, missing).Run());
+
+    /// <summary>Gets the free pages beside those that the trees reach. The pages of a stored list are added to <paramref name="reached"/>.</summary>
+    public static FreePages Rest(PageSource pages, FreePages reached) => pages.Meta.Freelist == Meta.NoFreelist ? Unreached(pages, reached) : ReadStored(pages, reached);
 
     private static FreePages ReadStored(PageSource pages, FreePages reached)
     {

@@ -10,7 +10,7 @@ namespace Tenet.Bolt.Space;
 /// Reads and verifies all pages that the trees of a state reach. A tree is read level by level, and each level in the order of the file. Nearly all
 /// pages are leaves, so that is one sequential pass, however scattered they are.
 /// </summary>
-internal sealed class TreeWalk(PageSource pages, PagePrefetch? prefetch, ILeafVisitor? visitor)
+internal sealed class TreeWalk(PageSource pages, PagePrefetch? prefetch, ILeafVisitor? visitor, MissingChecksums? missing)
 {
     private readonly FreePages _reached = new();
     private readonly Queue<ulong> _roots = new([pages.Meta.Root]);
@@ -41,6 +41,7 @@ internal sealed class TreeWalk(PageSource pages, PagePrefetch? prefetch, ILeafVi
         for (; !level.IsEmpty; level = level[1..])
         {
             PageView page = Reach(level);
+            missing?.Note(pages, root, level[0]);
             if (page.IsLeaf)
             {
                 ReadLeaf(root, level[0], page);

@@ -195,6 +195,13 @@ internal sealed partial class Tree
         return true;
     }
 
+    /// <summary>Has the commit write the pages on the way to a key again.</summary>
+    public void Touch(ReadOnlySpan<byte> key)
+    {
+        Version++;
+        DecodePathTo(key, out _);
+    }
+
     /// <summary>Finds the leaf page that may contain a key.</summary>
     /// <param name="page">The page to start at; the leaf page afterwards.</param>
     /// <param name="key">The key.</param>

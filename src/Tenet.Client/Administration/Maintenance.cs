@@ -5,6 +5,7 @@ using Tenet.Client.Past;
 using Tenet.Client.Prefixes;
 using Tenet.Client.Space;
 using Tenet.Client.Surveys;
+using Tenet.Foundation.Hashes;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
@@ -15,9 +16,6 @@ namespace Tenet.Client;
 /// <summary>Maintenance of the cluster and of single members, which are named by their endpoints.</summary>
 public sealed class Maintenance
 {
-    private const int PageBytes = 512;
-    private const int ChecksumBytes = 32;
-
     private readonly ClientInvoker _invoker;
     private readonly CallOptions _options;
 
@@ -128,13 +126,13 @@ public sealed class Maintenance
     /// <param name="progress">Receives the progress after each chunk.</param>
     /// <param name="endpoint">The member's endpoint; null for any member.</param>
     /// <param name="cancellation">Cancels the call. The data that was written is then incomplete.</param>
-    /// <exception cref="InvalidDataException">The stream ended early: the data that was written is incomplete.</exception>
+    /// <exception cref="InvalidDataException">The data that was written is incomplete or damaged: it does not end with its checksum.</exception>
     public async Task<SnapshotSummary> SnapshotAsync(
         Stream destination, IProgress<SnapshotProgress>? progress = null, string? endpoint = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
         ClientInvoker invoker = endpoint is null ? _invoker : _invoker.At(endpoint);
-        long written = 0;
+        using SnapshotChecksum checksum = new();
         string version = "";
         IAsyncEnumerator<SnapshotResponse> pieces = invoker
             .ServerStreamAsync(MaintenanceMethods.Snapshot, new SnapshotRequest(), CallOptions.None, cancellation).GetAsyncEnumerator(cancellation);
@@ -145,8 +143,8 @@ public sealed class Maintenance
                 SnapshotResponse piece = pieces.Current;
                 version = version.Length > 0 ? version : piece.Version;
                 await destination.WriteAsync(piece.Blob.Memory, cancellation).ConfigureAwait(false);
-                written += piece.Blob.Length;
-                progress?.Report(new SnapshotProgress(written, (long)piece.RemainingBytes));
+                checksum.Append(piece.Blob.Span);
+                progress?.Report(new SnapshotProgress(checksum.Length, (long)piece.RemainingBytes));
             }
         }
         finally
@@ -154,8 +152,8 @@ public sealed class Maintenance
             await pieces.DisposeAsync().ConfigureAwait(false);
         }
 
-        return written % PageBytes == ChecksumBytes
-            ? new SnapshotSummary(written, version)
-            : throw new InvalidDataException($"the snapshot is incomplete: its {written} bytes are not whole pages followed by a checksum");
+        return checksum.Finish() is { } problem
+            ? throw new InvalidDataException($"the snapshot is incomplete or damaged: {problem}. Discard what was written, and save it again")
+            : new SnapshotSummary(checksum.Length, version);
     }
 }

@@ -30,7 +30,6 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     private const string NoChecksum = "the snapshot has no checksum: it is incomplete, or not from 'snapshot save'. 'tenetutl snapshot salvage' makes a snapshot of a member's own database";
     private const string WrongChecksum = "the snapshot is damaged: its checksum is wrong. Use another one. If there is none, 'tenetutl snapshot salvage' saves what can be read";
     private const int ChecksumBytes = Sha256.Bytes;
-    private const int SectorBytes = 512;
     private const ulong Term = 1;
 
     /// <exception cref="OfflineException">The restore failed; the message is etcdutl's. No <c>member</c> directory is left.</exception>
@@ -149,7 +148,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     }
 
     /// <summary>True for the file of <c>snapshot save</c>, and false for a member's own database.</summary>
-    public static bool HasChecksum(IFile file) => file.Length % SectorBytes == ChecksumBytes;
+    public static bool HasChecksum(IFile file) => SnapshotChecksum.IsIn(file.Length);
 
     private void CopyWithLog(RestoreOptions options, string database)
     {

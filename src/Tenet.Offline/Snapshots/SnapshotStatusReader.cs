@@ -26,6 +26,7 @@ internal sealed class SnapshotStatusReader(IFileSystem files, TimeSpan? lockTime
         BoltCheckReport report = view.Check();
         if (!report.IsSound)
             throw new OfflineException($"snapshot file integrity check failed. {report.Problems.Count} errors found.\n{report}");
+        SnapshotCheck.RequireChecksum(files, path);
 
         BoltCursor buckets = view.Cursor();
         while (buckets.Next())

@@ -345,6 +345,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
                 LockMemory = options.MemoryLock,
                 LockTimeout = environment.BackendLockTimeout,
                 Checkpoint = options.HasFilesInMemory ? null : new CheckpointOptions(CheckpointPath, environment.CheckpointFromBytes, environment.Log),
+                Protection = new PageProtection(environment.Log, options.QuotaBackendBytes),
             });
 
             // A new file's directory entry must be durable before the log is first cut, because recovery needs the file from then on.

@@ -46,6 +46,10 @@ public sealed partial class Backend
         try
         {
             checkpoint?.Open(database);
+
+            // A start reads no page of a database that names its checkpoint, so that comes last.
+            options.Protection?.Run(files, database, areRecordsRead: checkpoint?.Note is not null);
+            checkpoint?.Begin(database);
             return database;
         }
         catch

@@ -294,9 +294,11 @@ public sealed partial class Backend : IDisposable
     public BackendImage OpenImage(bool forFollower = false)
     {
         CommittedState committed;
+        RecordView records;
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
+            records = _records?.View() ?? default;
             committed = _committed;
             committed.Acquire();
         }
@@ -304,7 +306,7 @@ public sealed partial class Backend : IDisposable
         // Without the batches: the image does not contain them, and it may stay open for a long time.
         if (forFollower)
             Interlocked.Increment(ref _sendsUnderWay);
-        return new BackendImage(new BackendRead(committed, BatchView.Empty, BatchView.Empty), forFollower ? () => Interlocked.Decrement(ref _sendsUnderWay) : null);
+        return new BackendImage(new BackendRead(committed, BatchView.Empty, BatchView.Empty), records, forFollower ? () => Interlocked.Decrement(ref _sendsUnderWay) : null);
     }
 
     /// <summary>Closes the file. Uncommitted data is dropped. Open reads keep their data alive.</summary>

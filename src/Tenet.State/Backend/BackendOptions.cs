@@ -34,6 +34,9 @@ public sealed record BackendOptions
     /// <summary>Null to keep no checkpoint.</summary>
     internal Checkpoints.CheckpointOptions? Checkpoint { get; init; }
 
+    /// <summary>Null to leave pages without a checksum as they are.</summary>
+    internal PageProtection? Protection { get; init; }
+
     /// <summary>A monotonic time, by which the syncs of commits are measured.</summary>
     internal Func<TimeSpan> Now { get; init; } = static () => TimeSpan.Zero;
 }

@@ -10,16 +10,7 @@ internal static class ReceivedImage
     /// <inheritdoc cref="CopySizes.OfImage"/>
     public static long LengthOf(ReadOnlySpan<byte> start) => CopySizes.OfImage(start);
 
-    /// <summary>Adds the checksums that a member of etcd does not write.</summary>
-    public static void Protect(IFile file)
-    {
-        try
-        {
-            MissingChecksums.Add(file);
-        }
-        catch (CorruptionException)
-        {
-            // Whoever opens the file finds the same damage, and knows what to do about it.
-        }
-    }
+    /// <summary>Verifies it, and adds the checksums that a member of etcd does not write, so that the apply loop need not wait for that.</summary>
+    /// <exception cref="CorruptionException">It is damaged, and must not take the place of the member's own.</exception>
+    public static void Protect(IFile file) => ImageFile.Verify(file, addsChecksums: true);
 }

@@ -51,6 +51,23 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void A_database_that_arrives_damaged_is_refused_and_the_follower_keeps_its_own()
+    {
+        TestCluster cluster = TestCluster.Started(configure: ShortLog);
+        (_, ClusterMemberUnderTest follower) = LeaveBehind(cluster);
+        cluster.Network.ChangesSnapshots = static piece => piece.AsSpan().Replace((byte)'9', (byte)'8');
+        follower.Start();
+        cluster.RunUntil(() => cluster.Network.SnapshotRefusal is not null);
+        Assert.Equal(0, cluster.Network.SnapshotsDelivered);
+        Assert.Null(follower.Running.Engine.Healing.Database.Damage);
+
+        cluster.Network.ChangesSnapshots = null;
+        cluster.RunUntil(() => follower.Log.Has("applied snapshot"));
+        cluster.Settle();
+        Assert.Equal("later-399", cluster.Get(follower, "later49", serializable: true));
+    }
+
+    [Fact]
     public void Databases_that_wait_to_be_installed_are_not_purged()
     {
         TestCluster cluster = TestCluster.Started(configure: static options => ShortLog(options) with { MaxSnapshotFiles = 1 });

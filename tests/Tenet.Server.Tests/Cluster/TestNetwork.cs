@@ -36,6 +36,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Changes the version 2 store of snapshots, to what a leader of etcd would send.</summary>
     public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? RewritesDocuments { get; set; }
 
+    /// <summary>Gets each piece of a database on its way.</summary>
+    public Action<byte[]>? ChangesSnapshots { get; set; }
+
     /// <summary>What the other members can do for one that heals.</summary>
     public PeerKind Kind { get; set; } = PeerKind.Tenet;
 
@@ -135,7 +138,7 @@ internal sealed class TestNetwork(TimeProvider clock)
             {
                 delivered = Reach(from, snapshot.Message.To) is { } receiver && Copy(snapshot, receiver);
             }
-            catch (Exception refusal) when (refusal is RefusalException or Foundation.Files.NoSpaceForCopyException)
+            catch (Exception refusal) when (refusal is RefusalException or Foundation.Files.NoSpaceForCopyException or Foundation.CorruptionException)
             {
                 SnapshotRefusal = refusal.Message;
             }
@@ -158,7 +161,11 @@ internal sealed class TestNetwork(TimeProvider clock)
         using IncomingSnapshot incoming = receiver.Receive(message);
         var buffer = new byte[10_000];
         for (int read = snapshot.Image.Read(buffer); read > 0; read = snapshot.Image.Read(buffer))
+        {
+            ChangesSnapshots?.Invoke(buffer);
             incoming.Write(buffer.AsSpan(0, read));
+        }
+
         incoming.Complete();
         SnapshotsDelivered++;
         return true;

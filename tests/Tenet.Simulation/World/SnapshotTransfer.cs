@@ -70,7 +70,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
 
         byte[] piece = new byte[PieceBytes];
         int count = 0;
-        from.Run(() => count = snapshot.Image.Read(piece));
+        from.Run(() => Try(() => count = snapshot.Image.Read(piece)));
         if (_ended)
             return;
         if (count > 0)
@@ -96,7 +96,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         End(delivered: true);
     }
 
-    /// <summary>A disk that refuses ends the transfer, not the member.</summary>
+    /// <summary>A disk that refuses, or a damaged page, ends the transfer, not the member.</summary>
     private void Try(Action action)
     {
         try

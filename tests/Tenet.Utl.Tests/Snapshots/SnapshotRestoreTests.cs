@@ -8,6 +8,7 @@ using Tenet.Offline;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
 using Tenet.Raft;
+using Tenet.State.Backends;
 using Tenet.State.Members;
 using Tenet.Utl.Doctor;
 using Tenet.Utl.Tests.Support;
@@ -47,6 +48,24 @@ public sealed class SnapshotRestoreTests
             Assert.Equal(new HardState(1, report.Database.Cluster.Members[0].Id, 2), recovery.HardState);
             Assert.All(recovery.Entries, static entry => Assert.Equal((1UL, EntryType.ConfChange), (entry.Term, entry.Type)));
         }
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_etcd_is_checked_by_its_last_bytes_and_its_restore_has_checksums()
+    {
+        SimFileSystem files = WithSnapshot();
+        byte[] image = files.ReadFile(File)[..^SHA256.HashSizeInBytes];
+        while (image.AsSpan().IndexOf("TnCk"u8) is var mark and >= 0)
+            image.AsSpan(mark, 8).Clear();
+        files.WriteFile(File, [.. image, .. SHA256.HashData(image)]);
+        await RestoreAsync(files, Options);
+        RecordingLog start = new();
+        Backend.Open(files, DataDirectory.Of(Target).Database, new BackendOptions { Protection = new PageProtection(start, quotaBytes: 0) }).Dispose();
+        Assert.Empty(start.Lines);
+
+        new SnapshotStatusReader(files, TimeSpan.Zero).Read(File);
+        files.FlipBit(File, 1_000, 0);
+        Assert.Contains("expected sha256", Assert.Throws<OfflineException>(() => new SnapshotStatusReader(files, TimeSpan.Zero).Read(File)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

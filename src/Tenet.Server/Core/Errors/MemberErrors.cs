@@ -46,6 +46,13 @@ internal static class MemberErrors
     /// <summary>The call needs data that is damaged here, and the member is alone or runs with <c>--self-heal=false</c>. Its log names the damage. Restore a backup, or replace the member.</summary>
     public static EtcdError DamagedUnhealed { get; } = new(StatusCode.Unknown, "etcdserver: the database of this member is damaged and does not heal; see the member's log");
 
+    /// <summary>
+    /// The member has found damage in its database, so its snapshot would be wrong. Save one from another member, or wait until this one has healed. If
+    /// there is no other, <c>tenetutl snapshot salvage</c> saves what can be read.
+    /// </summary>
+    public static EtcdError SnapshotDamaged { get; } = new(
+        StatusCode.DataLoss, "etcdserver: the database of this member is damaged, so it gives no snapshot; use another member, or see `tenetctl status`");
+
     /// <summary>This member's disk was rolled back, and it does not know yet what it has lost. Clients try another member after this code. Its log says what it waits for.</summary>
     public static EtcdError RolledBack { get; } = new(StatusCode.Unavailable, "etcdserver: this member has lost entries of its log, and waits for its peers; use another member");
 

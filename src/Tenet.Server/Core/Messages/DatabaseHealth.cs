@@ -35,8 +35,11 @@ internal sealed class DatabaseHealth(MemberOptions options, WakeSignal healing)
     /// <summary>True if damage was found with healing off.</summary>
     public bool HasUnhealedDamage => _hasUnhealedDamage;
 
-    /// <summary>False once damage was found, also with healing off. A commit that meets a damaged page stops the member.</summary>
-    public bool MayCompact => _damage is null && !_hasUnhealedDamage;
+    /// <summary>True once damage was found, also with healing off.</summary>
+    public bool IsDamaged => _damage is not null || _hasUnhealedDamage;
+
+    /// <summary>A commit that meets a damaged page stops the member.</summary>
+    public bool MayCompact => !IsDamaged;
 
     /// <summary>True while a database is on its way. No Raft snapshot is written then, because the database must not be older than the last one.</summary>
     public bool IsAwaited

@@ -46,6 +46,16 @@ internal sealed class LongReads(string name, int threadsMax, Scheduler? schedule
     public ValueTask<T> RunAsync<T>(Func<T> read, CallAccount? account, CancellationToken cancellation, bool onlySends = false) =>
         threadsMax == 0 ? new(read()) : RunInTurnAsync(new Job<T>(read, account, _scheduler.Clock, onlySends), account, cancellation);
 
+    /// <summary>The same for a read without a result.</summary>
+    public async ValueTask RunAsync(Action read, CallAccount? account, CancellationToken cancellation) => await RunAsync(
+        () =>
+        {
+            read();
+            return true;
+        },
+        account,
+        cancellation);
+
     private async ValueTask<T> RunInTurnAsync<T>(Job<T> job, CallAccount? account, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();

@@ -29,7 +29,7 @@ internal sealed class SnapshotDispatch(LocalMember member, IHealing healing, IPe
 
         try
         {
-            await requests.WholeReads.RunAsync(() => Verify(image), account: null, member.StoppingToken);
+            await requests.WholeReads.RunAsync(image.Verify, account: null, member.StoppingToken);
         }
         catch (CorruptionException damage)
         {
@@ -53,12 +53,6 @@ internal sealed class SnapshotDispatch(LocalMember member, IHealing healing, IPe
             new LogField("bytes", image.Length),
             new LogField("size", ByteCounts.Format(image.Length)));
         peers.Send(new OutgoingSnapshot(message, image));
-    }
-
-    private static bool Verify(BackendImage image)
-    {
-        image.Verify();
-        return true;
     }
 
     private void ReportUndelivered(InstallSnapshot message) => consensus.Reports.TryPost(new PeerReport.SnapshotEnded(new(message.To), Delivered: false));

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Calls;
@@ -241,7 +242,7 @@ public sealed class MaintenanceService
         };
     }
 
-    /// <summary>The backend's file as of now, in chunks, and then its SHA-256. Holds one chunk at a time, however large the file is.</summary>
+    /// <summary>The backend's file as of now, in chunks, and then its SHA-256 if the file is sound. Holds one chunk at a time, however large the file is.</summary>
     public async Task Snapshot(SnapshotRequest request, IResponseWriter<SnapshotResponse> responses, CallContext context)
     {
         await _requests.Access.RequireAsync(Routes.Snapshot.Right, context);
@@ -250,6 +251,29 @@ public sealed class MaintenanceService
 
     internal async Task SnapshotAsync(SnapshotRequest request, IResponseWriter<SnapshotResponse> responses, CallContext context)
     {
+        try
+        {
+            await SendSnapshotAsync(responses, context);
+        }
+        catch (CorruptionException damage)
+        {
+            // Not the refusal of other calls: etcdctl would repeat the call after that code for as long as the damage lasts.
+            _ = _requests.Stepped.Report(damage);
+            throw MemberErrors.SnapshotDamaged.ToException();
+        }
+    }
+
+    /// <summary>Others find damage that the image does not show, such as a free page that the disk cannot read.</summary>
+    private void RefuseIfDamaged()
+    {
+        if (_healing.Database.IsDamaged)
+            throw MemberErrors.SnapshotDamaged.ToException();
+    }
+
+    private async Task SendSnapshotAsync(IResponseWriter<SnapshotResponse> responses, CallContext context)
+    {
+        RefuseIfDamaged();
+
         // The file has at least this revision.
         context.Account.Revision = _data.Store.CurrentRevision;
         long startedAt = _member.Clock.GetTimestamp();
@@ -257,6 +281,7 @@ public sealed class MaintenanceService
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         using BackendImage image = _data.Backend.OpenImage();
         using SnapshotGuard guard = new(_member, _data.Backend, context.Account);
+        await _requests.WholeReads.RunAsync(image.Verify, context.Account, context.Cancellation);
         await using SnapshotDigest hash = new(_requests.Completions, context.Account);
         string size = ByteCounts.Format(image.Length);
         _member.Log.Info(
@@ -286,6 +311,7 @@ public sealed class MaintenanceService
         }
 
         byte[] checksum = await hash.FinishAsync();
+        RefuseIfDamaged();
         _member.Log.Info(
             "sending database sha256 checksum to client",
             new LogField("total-bytes", image.Length),

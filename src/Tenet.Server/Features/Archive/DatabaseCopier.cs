@@ -60,11 +60,15 @@ internal sealed class DatabaseCopier(ArchiveContext archive, Action<string> repo
         ChainHash chain = (index >= tail.Last.Index ? archive.OwnLog.Extend(tail.Chain, tail.Last.Index, index) : null)
             ?? throw new IOException($"the log of this member does not lead from the end of the archive, entry {tail.Last.Index}, to its database, entry {index}");
 
-        // A store without keys is at revision 1.
-        ObjectName name = new(archive.Cluster, ObjectKind.Base, index, new ArchivePoint(index, Math.Max(1, image.Revision), time));
-
         // A damaged copy would get a valid digest, and the sound ones before it would be deleted in time.
-        Verify(image);
+        long revision = Reporting(() =>
+        {
+            image.Verify();
+            return image.Revision;
+        });
+
+        // A store without keys is at revision 1.
+        ObjectName name = new(archive.Cluster, ObjectKind.Base, index, new ArchivePoint(index, Math.Max(1, revision), time));
         archive.Objects.Write(name, new ObjectHeader { Chain = chain }, body => Copy(image, body, cancellation), cancellation);
         if (!archive.Objects.List(name.ToString(), cancellation).Any())
             throw new IOException($"the store has accepted {name}, but does not list it");
@@ -79,7 +83,7 @@ internal sealed class DatabaseCopier(ArchiveContext archive, Action<string> repo
         Pace pace = new(_member, RestsMax);
         long sizeMax = Size + GrowthMax;
         byte[] piece = new byte[64 * 1024];
-        while (image.Read(piece) is var read and > 0)
+        while (Reporting(() => image.Read(piece)) is var read and > 0)
         {
             cancellation.ThrowIfCancellationRequested();
             space?.Take(read);
@@ -89,11 +93,12 @@ internal sealed class DatabaseCopier(ArchiveContext archive, Action<string> repo
         }
     }
 
-    private void Verify(BackendImage image)
+    /// <summary>Only reads of the image go through here. Damage in the archive is not the member's.</summary>
+    private T Reporting<T>(Func<T> read)
     {
         try
         {
-            image.Verify();
+            return read();
         }
         catch (CorruptionException damage)
         {

@@ -53,7 +53,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
         }
         else if (_starts > CrashesMax)
         {
-            // The checkpoint stays. Its checksums are the only ones of the records in pages that etcd wrote.
+            // The checkpoint stays. Its checksums are the only ones of the records in a page that has none.
             options.Log.Info($"verifying the whole database, because the member has not stopped in order after any of its last {CrashesMax} starts");
             database.VerifyPages();
             _starts = 0;
@@ -61,8 +61,10 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
 
         Delete(options.UnsortedPath);
         Delete(options.DroppedPath);
-        DropOnFailure(() => CommitNote(database));
     }
+
+    /// <summary>Has the database that was opened name the checkpoint.</summary>
+    public void Begin(BoltDatabase database) => DropOnFailure(() => CommitNote(database));
 
     /// <summary>Reads the summaries of the committed state; null without a checkpoint.</summary>
     public LiveSummaries? Read() => _file?.Read();
