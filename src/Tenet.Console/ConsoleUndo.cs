@@ -9,12 +9,14 @@ namespace Tenet.WebConsole;
 
 /// <summary>
 /// Reads the past, plans and writes for the page, with the code of <c>tenetctl</c> and the calls of the page's user. It keeps nothing between two requests:
-/// the page holds a plan, and sends it back in parts to have it written.
+/// the page holds a plan, and sends it back to have it written.
 /// </summary>
 /// <param name="bodyBytesMax">The largest request.</param>
 /// <param name="allowanceBytes">What the keys of one request may take; null if they may go to temporary files.</param>
 internal sealed class ConsoleUndo(int bodyBytesMax, long? allowanceBytes)
 {
+    private const long AllowanceBytesMax = 64_000_000;
+
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan TurnMax = TimeSpan.FromMinutes(30);
 
@@ -31,19 +33,23 @@ internal sealed class ConsoleUndo(int bodyBytesMax, long? allowanceBytes)
         [ConsoleSite.Undo + "difference"] = new(LongTurns, PastAnswers.DifferenceAsync),
         [ConsoleSite.Undo + "rollback"] = new(LongTurns, PlanAnswers.RollbackAsync),
         [ConsoleSite.Undo + "inverse"] = new(ShortTurns, PlanAnswers.InverseAsync),
+        [ConsoleSite.Undo + "outlook"] = new(ShortTurns, PlanAnswers.OutlookAsync),
         [ConsoleSite.Write] = new(ShortTurns, PlanAnswers.WriteAsync),
     };
+
+    /// <summary>A change takes about 1,000 bytes on its way, beside its key and its value.</summary>
+    private readonly PageLimits _limits = new(bodyBytesMax, ChangesMax: (int)((allowanceBytes ?? AllowanceBytesMax) / 1000));
 
     public static ConsoleUndo ForTool { get; } = new(64 << 20, allowanceBytes: null);
 
     /// <summary>A request holds two values of the largest size in base64. A list that grows needs three times its size for a moment.</summary>
     public static ConsoleUndo ForMember(long heapBytes, long requestBytesMax) =>
-        new((int)Math.Clamp(3 * requestBytesMax, 2 << 20, 64 << 20), Math.Clamp(heapBytes / 24, 4_000_000, 64_000_000));
+        new((int)Math.Clamp(3 * requestBytesMax, 2 << 20, 64 << 20), Math.Clamp(heapBytes / 24, 4_000_000, AllowanceBytesMax));
 
     public static bool Serves(string method, string path) => method == "POST" && Routes.ContainsKey(path);
 
     /// <summary>The refusal for a request that declares a body above the limit; null for any other.</summary>
-    public ConsoleReply? RefuseLength(long? declaredBytes) => declaredBytes > bodyBytesMax ? ConsoleReply.Refusal(413, 8, PageRequest.TooLarge) : null;
+    public ConsoleReply? RefuseLength(long? declaredBytes) => declaredBytes > _limits.BodyBytesMax ? ConsoleReply.Refusal(413, 8, PageRequest.TooLarge) : null;
 
     /// <summary>Answers a request for which <see cref="Serves"/> is true, as <see cref="AnswerLines"/>.</summary>
     /// <exception cref="OperationCanceledException">The page has gone, or is too slow.</exception>
@@ -61,14 +67,14 @@ internal sealed class ConsoleUndo(int bodyBytesMax, long? allowanceBytes)
         try
         {
             ended.CancelAfter(WaitMax);
-            using JsonDocument request = await PageRequest.ReadAsync(body, bodyBytesMax, ended.Token);
+            using JsonDocument request = await PageRequest.ReadAsync(body, _limits, ended.Token);
             ended.CancelAfter(TurnMax);
             ClusterLink link = new(calls, options with { Timeout = options.Timeout ?? WaitMax }, ended.Token)
             {
                 Allowance = allowanceBytes is { } bytes ? new(bytes) : null,
                 Progress = lines.Report,
             };
-            await lines.AccompanyAsync(Task.Run(() => route.Answer(new PageRequest(request.RootElement), link, lines), CancellationToken.None));
+            await lines.AccompanyAsync(Task.Run(() => route.Answer(new PageRequest(request.RootElement) { Limits = _limits }, link, lines), CancellationToken.None));
         }
         catch (Exception failure) when (CodeOf(failure) is { } code)
         {

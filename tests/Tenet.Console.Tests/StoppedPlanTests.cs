@@ -1,10 +1,11 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Tenet.Hosting;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
 
-/// <summary>Changes of many keys that do not go through. The page has 128 keys written with each request.</summary>
+/// <summary>Changes of many keys that do not go through. A plan that fits no request has 128 keys written with each.</summary>
 [Collection(BrowserGroup.Name)]
 [Trait("Run", "Long")]
 public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
@@ -24,6 +25,20 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
         await window.InDialog("Go on without changed keys").ClickAsync();
         await window.CountsAsync("299 of 300 done");
         await Store.HoldsAsync("/a/150=newer", "/a/new=unseen", "/b=");
+    }
+
+    [BrowserFact]
+    public async Task A_plan_that_fits_a_request_stops_before_its_first_write()
+    {
+        await using Window window = await PreviewDeletionAsync(fitsRequest: true);
+        await Store.Kv.PutAsync("/a/150", "newer");
+        long revision = await Store.RevisionAsync();
+        await window.InDialog("Delete").ClickAsync();
+        await window.CountsAsync("0 of 300 done");
+        await window.InDialog("Go on without changed keys").ClickAsync();
+        await window.CountsAsync("299 of 300 done");
+        await Store.HoldsAsync("/a/150=newer", "/b=");
+        Assert.Equal(revision + 1, await Store.RevisionAsync());
     }
 
     [BrowserTheory]
@@ -147,11 +162,17 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
         await window.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
     }
 
-    private async Task<Window> PreviewDeletionAsync()
+    private async Task<Window> PreviewDeletionAsync(bool fitsRequest = false)
     {
         await Store.PutAllAsync(300, i => $"/a/{i:000}");
         await Store.Kv.PutAsync("/b", "");
         Window window = await OpenAsync();
+        if (!fitsRequest)
+        {
+            await window.Page.RouteAsync("**/console/undo/outlook", static async route =>
+                await route.FulfillAsync(new() { Body = Regex.Replace(await (await route.FetchAsync()).TextAsync(), "(?<=\"changesMax\":)[0-9]+", "200") }));
+        }
+
         await window.OpenDeletionAsync("/a/");
         await window.Page.GetByLabel("Type 300 to go on").FillAsync("300");
         return window;

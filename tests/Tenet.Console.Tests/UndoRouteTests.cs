@@ -146,6 +146,35 @@ public sealed class UndoRouteTests
     }
 
     [Fact]
+    public async Task Thousands_of_changes_are_one_revision_and_each_skipped_key_is_named()
+    {
+        await using TenetMember member = await TenetMember.StartAsync(Options());
+        await using TenetClient store = member.CreateClient();
+        using Page page = new(member.Urls[0]);
+        await store.PutAllAsync(1200, static i => $"{2 * i:0000}");
+        long revision = await store.RevisionAsync();
+        string answer = await page.UndoAsync("write", Creation(member, [.. Enumerable.Range(0, 4000).Select(static i => $"{i:0000}")]));
+        JsonElement end = JsonElement.Parse(answer.TrimEnd().Split('\n')[^1]).GetProperty("result").GetProperty("end");
+        Assert.Equal((1600, 2400), (end.GetProperty("settled").GetArrayLength(), end.GetProperty("skipped")[0].GetProperty("keys").GetArrayLength()));
+        Assert.Equal(revision + 1, await store.RevisionAsync());
+    }
+
+    [Fact]
+    public async Task The_outlook_says_when_there_is_no_space_to_undo_a_deletion()
+    {
+        TenetOptions options = Options();
+        await using TenetMember member = await TenetMember.StartAsync(options with { Member = options.Member with { QuotaBackendBytes = 4_000_000, BackendBatchLimit = 1 } });
+        await using TenetClient store = member.CreateClient();
+        using Page page = new(member.Urls[0]);
+        for (int i = 0; i < 24; i++)
+            await store.Kv.PutAsync($"a{i}", new byte[100_000]);
+        await Eventually.TrueAsync("the warning comes", async _ => (await OutlookAsync("a"u8.ToArray())).Contains("impossible to undo", StringComparison.Ordinal));
+        Assert.Contains("\"noWayBack\":null", await OutlookAsync("a7"u8.ToArray()));
+
+        Task<string> OutlookAsync(byte[] prefix) => page.UndoAsync("outlook", JsonSerializer.Serialize(new { deleted = new[] { new { prefix } } }));
+    }
+
+    [Fact]
     public void Without_the_rules_of_a_zone_a_time_counts_only_while_the_offset_is_certain()
     {
         DateTimeOffset now = new(2026, 2, 28, 23, 30, 0, TimeSpan.Zero);

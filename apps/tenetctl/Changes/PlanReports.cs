@@ -55,6 +55,8 @@ internal static class PlanReports
             output.Line($"{Omissions.Restriction}.\n");
         if (shown is { NeedsStoppedControllers: true, HasStoppedControllers: false })
             output.Line($"{Rollback.ControllersWarning}.\n");
+        if (shown.NoWayBack is { } warning)
+            output.Line($"{warning}\n");
         output.Line($"{string.Join(", ", ChangePlan.Kinds.Select(kind => $"{plan.CountOf(kind):N0} to {Verb(kind)}"))}, {plan.EqualKeys:N0} equal.");
         output.Flush();
     }
@@ -85,6 +87,8 @@ internal static class PlanReports
             json.Name("restricted").Truth(true);
         if (shown.NeedsStoppedControllers)
             json.Name("needs_stopped_controllers").Truth(true);
+        if (shown.NoWayBack is { } warning)
+            json.Name("undo_at_risk").Text(warning);
         foreach (ChangeKind kind in ChangePlan.Kinds)
         {
             json.Name(Verb(kind)).BeginObject().Name("count").Number(plan.CountOf(kind)).Name("keys").BeginArray();

@@ -33,6 +33,8 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         ChangePlan plan = shown.Plan;
         CheckFormat(session);
         plan.Complete();
+        session.WritesWarnings = false;
+        shown = shown with { NoWayBack = await NoWayBackAsync(shown) };
         if (!IsJson)
             PlanReports.WritePreview(session.Console.Out, shown, session.Endpoints, flags.ShownMax);
         if (shown.Warning is { } warning)
@@ -47,8 +49,6 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         bool controllersMayRun = shown is { NeedsStoppedControllers: true, HasStoppedControllers: false };
         if (!flags.Yes.Value)
             Ask(shown, controllersMayRun);
-        else if (controllersMayRun && shown.OnlyWarnsOfControllers)
-            Warn("Kubernetes' controllers may be running, and may delete objects that come back. Stop the controller managers before such a rollback, and add --controllers-stopped");
         else if (controllersMayRun)
             throw new CommandException(ExitCode.Error, "nothing was written, because Kubernetes' controllers may be running. Stop the controller managers, and add --controllers-stopped");
 
@@ -70,6 +70,11 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         { Stop: NoSpaceException } => $"'tenetctl usage' says how to get space. {shown.Repetition} for the rest",
         _ => $"{shown.Repetition} for the rest",
     };
+
+    private async Task<string?> NoWayBackAsync(ShownPlan shown) =>
+        await UndoRisk.WarningAsync(new(session.Calls, session.Bounded, session.Cancellation), shown.Plan.Bytes, shown.Plan.ReplacedBytes) is { } warning
+            ? $"{warning}. Save them first:\n  {UndoCommand.Text(globals, "export -o FILE", shown.Prefix.Span, [])}"
+            : null;
 
     private void Warn(string warning)
     {
@@ -109,10 +114,9 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
 
     private async Task<PlanOutcome> WriteAsync(ChangePlan plan, CancellationToken interruption)
     {
-        session.WritesWarnings = false;
         using ProgressLine progress = new(session.Console);
-        PlanWriter writer = new(session.Calls, session.Bounded, plan, interruption);
-        return await writer.RunAsync(reached => progress.Show($"Writing: {reached:N0} of {PlanReports.Keys(plan.Count)}"));
+        PlanWriter writer = new(session.Calls, session.Bounded, plan, interruption) { Progress = reached => progress.Show($"Writing: {reached:N0} of {PlanReports.Keys(plan.Count)}") };
+        return await writer.RunAsync();
     }
 
     private void Show(ShownPlan shown, PlanOutcome outcome)

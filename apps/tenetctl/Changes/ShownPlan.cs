@@ -29,8 +29,8 @@ internal sealed record ShownPlan(ChangePlan Plan, string Title)
     /// <summary>True if a flag has confirmed that.</summary>
     public bool HasStoppedControllers { get; init; }
 
-    /// <summary>True if <c>--yes</c> writes without that confirmation, after a warning.</summary>
-    public bool OnlyWarnsOfControllers { get; init; }
+    /// <summary>Why the plan may be impossible to undo, and the command that saves the keys; null if nothing speaks against an undo.</summary>
+    public string? NoWayBack { get; init; }
 
     /// <summary>What all keys begin with. The undo names it, because a user may be allowed to list only the changes there.</summary>
     public required ByteString Prefix { get; init; }

@@ -77,7 +77,6 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
             IsRestricted = rollback.Omissions.IsRestricted,
             NeedsStoppedControllers = rollback.NeedsStoppedControllers,
             HasStoppedControllers = _controllersStopped.Value,
-            OnlyWarnsOfControllers = IsPlainForm(selection),
             Prefix = Bytes.Of(prefix),
             KeyWords = _selector.KeyWords.Concat(_locks.Value ? [$"--{_locks.Name}"] : []),
         });
@@ -99,9 +98,6 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
 
         return await new RollbackPlanner(link) { KeepsLeased = _keepLeased.Value, ChangesLocks = _locks.Value, RestoresExpired = _restoreExpired.Value }.PlanAsync(selection);
     }
-
-    /// <summary>A prefix or <c>--all</c> with a revision or a time in <c>--to</c> was released before <c>--controllers-stopped</c>, so scripts use it without.</summary>
-    private bool IsPlainForm(Selection selection) => _selector is { IsPrefix: true, ChangeFlag: null } && selection.Since is { Point: null };
 
     private string Title(string prefix, Selection selection, Rollback rollback)
     {

@@ -36,8 +36,8 @@ public sealed class RollbackPlan : IDisposable
     public IReadOnlyList<RollbackNote> Notes { get; }
 
     /// <summary>
-    /// Writes the plan, in transactions of up to 128 keys. It overwrites nothing that has changed after the preview, and a second call writes nothing
-    /// twice. When it returns, all keys are as planned.
+    /// Writes the plan, in one revision if it fits into a request. It overwrites nothing that has changed after the preview, and a second call writes
+    /// nothing twice. When it returns, all keys are as planned.
     /// </summary>
     /// <param name="cancellation">Stops it between two transactions.</param>
     /// <exception cref="RollbackIncompleteException">Keys were skipped, or it has stopped after some may have been written.</exception>
@@ -57,7 +57,7 @@ public sealed class RollbackPlan : IDisposable
                     unnumbered.Add(change.Key);
             },
         };
-        PlanOutcome outcome = await Task.Run(() => writer.RunAsync(static _ => { }), CancellationToken.None).ConfigureAwait(false);
+        PlanOutcome outcome = await Task.Run(writer.RunAsync, CancellationToken.None).ConfigureAwait(false);
         if (outcome is { Stop: CallException or OperationCanceledException, RevisionBefore: 0 })
             ExceptionDispatchInfo.Throw(outcome.Stop);
         long[] revisions = [.. outcome.Revisions.All];

@@ -6,7 +6,7 @@ import { checkbox } from './key-fields.js';
 import { keysText, messageOf } from './key-scope.js';
 import { requireRights } from './plan.js';
 import { showAccount, showPlan } from './plan-preview.js';
-import { SentPlan } from './plan-sending.js';
+import { readOutlook, SentPlan } from './plan-sending.js';
 
 /** @typedef {import('./plan.js').Plan} Plan */
 /** @typedef {{ restoresExpired: boolean, keepsLeased: boolean, changesLocks: boolean }} LeaseChoices */
@@ -55,7 +55,7 @@ export function openPlan(options) {
 
 class PlanDialog {
   #options;
-  /** @type {Plan | null} The plan on the screen, if it is that of the fields and can be written. */
+  /** @type {SentPlan | null} The plan on the screen, if it is that of the fields and can be written. */
   #plan = null;
   #stop = new AbortController();
   #isWriting = false;
@@ -90,7 +90,7 @@ class PlanDialog {
     const form = h('form', {}, h('h2', {}, title), clusterLine(), this.#fields, this.#shown, this.#progress, this.#problem, this.#question, this.#footer);
     form.addEventListener('submit', (/** @type {Event} */ event) => {
       event.preventDefault();
-      if (this.#plan && !this.#accept.disabled) this.#write(new SentPlan(this.#plan), !this.#options.isRollback);
+      if (this.#plan && !this.#accept.disabled) this.#write(this.#plan, !this.#options.isRollback);
     });
     this.#dialog.setAttribute('aria-label', title);
     this.#dialog.addEventListener('cancel', (/** @type {Event} */ event) => {
@@ -147,9 +147,10 @@ class PlanDialog {
       work.signal.throwIfAborted();
       const choices = { restoresExpired: this.#expired.input.checked, keepsLeased: this.#leased.input.checked, changesLocks: this.#locks.input.checked };
       const plan = await make(work, choices);
+      const outlook = yes && typeof plan !== 'string' && plan.steps.length > 0 ? await readOutlook(plan, work) : null;
       work.signal.throwIfAborted();
       work.report(typeof plan === 'string' ? plan : '');
-      if (typeof plan !== 'string') this.#offer(plan);
+      if (typeof plan !== 'string') this.#offer(plan, outlook);
     } catch (failure) {
       if (work.signal.aborted) return;
       work.report('');
@@ -160,9 +161,10 @@ class PlanDialog {
 
   /**
    * @param {Plan} plan
+   * @param {import('./plan-sending.js').Outlook | null} outlook Null if there is nothing to write.
    * @returns {void}
    */
-  #offer(plan) {
+  #offer(plan, outlook) {
     this.#shown.replaceChildren(showPlan(plan, !this.#options.yes));
     if (!this.#options.yes) return;
     const changes = plan.steps.flat();
@@ -180,8 +182,9 @@ class PlanDialog {
     if (isLarge) this.#question.replaceChildren(field(`${warning} Type ${lost} to go on.`, this.#typed));
     this.#stopped.input.checked = !plan.controllers;
     if (plan.controllers) this.#question.prepend(h('div', { class: 'plan-caution' }, h('p', {}, `${plan.controllers}.`), this.#stopped.element));
+    if (outlook?.noWayBack) this.#question.prepend(h('div', { class: 'plan-caution' }, h('p', {}, `${outlook.noWayBack}. Export the keys first.`)));
     this.#accept.className = lost > 0 ? 'danger' : 'primary';
-    this.#plan = changes.length > 0 ? plan : null;
+    this.#plan = outlook && new SentPlan(plan, outlook);
     this.#enable();
   }
 

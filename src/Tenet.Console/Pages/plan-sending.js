@@ -1,4 +1,4 @@
-// The server writes a plan, and plans its undo. It keeps nothing, so the page sends it the plan in parts, and notes what became of each step.
+// The server writes a plan, and plans its undo. It keeps nothing, so the page sends it the plan, and notes what became of each step.
 
 import { codes } from './api.js';
 import { number } from './bytes.js';
@@ -11,8 +11,9 @@ import { callUndo, notesOf, readPlan, readState, sentence } from './undo-calls.j
 /** @typedef {import('./plan.js').Plan} Plan */
 /** @typedef {import('./plan.js').Step} Step */
 /** @typedef {import('./key-scope.js').Work} Work */
+/** @typedef {{ noWayBack: string | null, bytesMax: number, changesMax: number }} Outlook The limits are those of one request. */
 
-// A part is what the server writes in one transaction, so "Stop" takes effect after the next one.
+// A plan that fits no request goes in parts. A part is one small transaction, so "Stop" takes effect after the next one.
 const partChanges = 128;
 const partBytes = 1 << 20;
 
@@ -41,6 +42,37 @@ function partsOf(steps, valueBytes) {
   return parts;
 }
 
+/** @type {(changes: Change[], size: (change: Change) => number) => number} */
+const sumOf = (changes, size) => changes.reduce((sum, one) => sum + size(one), 0);
+
+/**
+ * Asks the server whether a plan can be undone, and how much of it may be sent at once.
+ * @param {Plan} plan
+ * @param {Work} work
+ * @returns {Promise<Outlook>}
+ */
+export function readOutlook({ steps, scope }, work) {
+  const changes = steps.flat();
+  return callUndo('outlook', {
+    writtenBytes: sumOf(changes, ({ key, after }) => key.length + (after?.value.length ?? 0)),
+    replacedBytes: sumOf(changes, ({ key, before }) => before ? key.length + before.value.length : 0),
+    deleted: scope && !scope.search ? scope.prefixes.slice(0, 100).map(prefix => ({ prefix: btoa(prefix) })) : [],
+  }, work);
+}
+
+/**
+ * The server writes a request in one revision if the member takes it as one transaction.
+ * @param {Step[]} steps
+ * @param {Outlook} outlook
+ * @returns {boolean}
+ */
+function fitsRequest(steps, { bytesMax, changesMax }) {
+  const changes = steps.flat();
+  // Keys and values are in base64, between the names of their fields.
+  const bytes = 200 + sumOf(changes, ({ key, after }) => 128 + (key.length + (after?.value.length ?? 0)) * 4 / 3);
+  return changes.length > 0 && changes.length <= changesMax && bytes <= bytesMax;
+}
+
 /** @type {(content: import('./plan.js').Content | null) => object | null} */
 const contentOf = content => content && { value: btoa(content.value), lease: content.lease };
 
@@ -59,10 +91,15 @@ export class SentPlan {
   /** Why it stopped. Empty if it went through. */
   reason = '';
   #isPrefixFull = false;
+  #outlook;
 
-  /** @param {Plan} plan */
-  constructor(plan) {
+  /**
+   * @param {Plan} plan
+   * @param {Outlook} outlook
+   */
+  constructor(plan, outlook) {
     this.plan = plan;
+    this.#outlook = outlook;
   }
 
   /** @returns {Step[]} */
@@ -85,7 +122,7 @@ export class SentPlan {
     this.#isPrefixFull = false;
     await this.#sendAll(this.waiting, work, stopsAtConflict);
     if (!this.#isPrefixFull) return;
-    // The server sees only one part, so the page has to bring forward what frees space.
+    // The server may have seen only one part, so the page has to bring forward what frees space.
     const rest = this.waiting;
     await this.#sendAll([...rest.filter(freesSpace), ...rest.filter(step => !freesSpace(step))], work, stopsAtConflict);
   }
@@ -98,7 +135,7 @@ export class SentPlan {
    */
   async #sendAll(steps, { signal, report }, stopsAtConflict) {
     this.reason = '';
-    for (const part of partsOf(steps, one => one.after?.value.length ?? 0)) {
+    for (const part of fitsRequest(steps, this.#outlook) ? [steps] : partsOf(steps, one => one.after?.value.length ?? 0)) {
       report(`Writing: ${number(this.done.size)} of ${keysText(this.plan.steps.length)}…`);
       this.reason = signal.aborted ? 'you asked for it.' : await this.#send(part, stopsAtConflict);
       if (this.reason) return;
@@ -134,8 +171,9 @@ export class SentPlan {
   #note(part, settled, notes) {
     const revisions = new Map(settled.map(({ key, revision }) => [atob(key), revision]));
     this.hasConflicts ||= notes.some(note => note.name === 'conflicts');
+    const noteOf = new Map(notes.flatMap(note => note.keys.map(key => [key, note])));
     for (const step of part) {
-      const note = notes.find(one => one.keys.includes(step[0].key));
+      const note = noteOf.get(step[0].key);
       if (revisions.has(step[0].key)) this.done.set(step, revisions.get(step[0].key));
       else if (note?.name === 'unknown') this.uncertain.add(step);
       else if (note) this.skipped.set(step, note.text);

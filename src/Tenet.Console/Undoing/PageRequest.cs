@@ -10,23 +10,23 @@ internal readonly struct PageRequest(JsonElement fields)
 {
     public const string TooLarge = "The request is too large. Select fewer keys, or use tenetctl.";
 
-    /// <summary>A parsed token takes many times the memory of its text.</summary>
-    private const int TokensMax = 100_000;
+    /// <summary>Only the outermost object has them.</summary>
+    public PageLimits Limits { get; init; }
 
     /// <exception cref="FormatException">It is too large.</exception>
     /// <exception cref="JsonException">It is no JSON.</exception>
-    public static async Task<JsonDocument> ReadAsync(Stream body, int bytesMax, CancellationToken cancellation)
+    public static async Task<JsonDocument> ReadAsync(Stream body, PageLimits limits, CancellationToken cancellation)
     {
         using MemoryStream text = new();
         byte[] piece = new byte[16 << 10];
         while (await body.ReadAsync(piece, cancellation) is > 0 and int length)
         {
-            if (text.Length + length > bytesMax)
+            if (text.Length + length > limits.BodyBytesMax)
                 throw new FormatException(TooLarge);
             await text.WriteAsync(piece.AsMemory(0, length), cancellation);
         }
 
-        return Parse(text.GetBuffer().AsMemory(0, (int)text.Length));
+        return Parse(text.GetBuffer().AsMemory(0, (int)text.Length), limits.TokensMax);
     }
 
     public bool Is(string name) => Find(name)?.ValueKind switch
@@ -70,13 +70,13 @@ internal readonly struct PageRequest(JsonElement fields)
 
     private static FormatException Wrong(string name) => new($"the request has no valid \"{name}\". Reload the page");
 
-    private static JsonDocument Parse(ReadOnlyMemory<byte> text)
+    private static JsonDocument Parse(ReadOnlyMemory<byte> text, int tokensMax)
     {
         Utf8JsonReader reader = new(text.Span);
         int tokens = 0;
         for (; reader.Read(); tokens++)
             CheckEscapes(ref reader);
-        return tokens <= TokensMax ? JsonDocument.Parse(text) : throw new FormatException(TooLarge);
+        return tokens <= tokensMax ? JsonDocument.Parse(text) : throw new FormatException(TooLarge);
     }
 
     /// <summary>Half of a surrogate pair is valid JSON, but every search among the fields could fail at it.</summary>
@@ -99,4 +99,13 @@ internal readonly struct PageRequest(JsonElement fields)
             throw Wrong(name);
         return fields.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null ? value : null;
     }
+}
+
+/// <summary>How large a request of the page may be.</summary>
+/// <param name="BodyBytesMax">Its size.</param>
+/// <param name="ChangesMax">The number of changes that it may write.</param>
+internal readonly record struct PageLimits(int BodyBytesMax, int ChangesMax)
+{
+    /// <summary>A parsed token takes many times the memory of its text. A change has fewer than 20.</summary>
+    public int TokensMax => Math.Max(100_000, 20 * ChangesMax);
 }

@@ -10,6 +10,12 @@ namespace Tenet.WebConsole.Undoing;
 /// <summary>The routes that make and write plans.</summary>
 internal static class PlanAnswers
 {
+    /// <summary>The page cannot stop a request that is under way, so it sends no plan at once that is far beyond a transaction.</summary>
+    private const int WholeBytesMax = 8 << 20;
+
+    /// <summary>Each is a count of its keys.</summary>
+    private const int CountedPrefixesMax = 16;
+
     public static async Task RollbackAsync(PageRequest request, ClusterLink link, AnswerLines lines)
     {
         using Rollback rollback = await PlannerOf(request, link).PlanAsync(request.Selection());
@@ -19,21 +25,38 @@ internal static class PlanAnswers
     /// <summary>The way back from a part of a plan that the page has had written.</summary>
     public static async Task InverseAsync(PageRequest request, ClusterLink link, AnswerLines lines)
     {
-        using Rollback rollback = await PlannerOf(request, link).InvertAsync(ChangesOf(request));
+        using Rollback rollback = await PlannerOf(request, link).InvertAsync(ChangesOf(request, KeyNote.KeysMax));
         await SendAsync(rollback, lines);
     }
 
-    /// <summary>Writes a part of a plan. A key that the answer does not name was not written.</summary>
+    /// <summary>What the page needs before it offers a plan: whether that can be undone, and how much of it one request may have.</summary>
+    public static async Task OutlookAsync(PageRequest request, ClusterLink link, AnswerLines lines)
+    {
+        // The page reads no values for a deletion, so it names the prefixes.
+        long replacedBytes = request.Number<long>("replacedBytes");
+        foreach (PageRequest deleted in request.List("deleted").Take(CountedPrefixesMax))
+            replacedBytes += (await UndoRisk.SpaceAsync(link, deleted.Bytes("prefix")))?.Total?.LiveBytes ?? 0;
+        string? warning = await UndoRisk.WarningAsync(link, request.Number<long>("writtenBytes"), replacedBytes);
+        await lines.EndAsync(link.ClusterId, json =>
+        {
+            json.WriteString("noWayBack", warning);
+            json.WriteNumber("bytesMax", Math.Min(request.Limits.BodyBytesMax, WholeBytesMax));
+            json.WriteNumber("changesMax", request.Limits.ChangesMax);
+        });
+    }
+
+    /// <summary>Writes a plan or a part of it. A key that the answer does not name was not written.</summary>
     public static async Task WriteAsync(PageRequest request, ClusterLink link, AnswerLines lines)
     {
         List<(ByteString Key, long? Revision)> settled = [];
         ResponseHeader preview = new() { ClusterId = request.Number<ulong>("cluster"), Revision = request.Number<long>("revision") };
-        PlanOutcome outcome = await new PlanWriter(link.Calls, link.Bounded, preview, ChangesOf(request), link.Cancellation)
+        PlanOutcome outcome = await new PlanWriter(link.Calls, link.Bounded, preview, ChangesOf(request, request.Limits.ChangesMax), link.Cancellation)
         {
             ReadsAtOnce = link.ReadsAtOnce,
+            NamedKeysMax = request.Limits.ChangesMax,
             StopsAtConflict = request.Is("stopsAtConflict"),
             Settled = (change, revision) => settled.Add((change.Key, revision)),
-        }.RunAsync(static _ => { });
+        }.RunAsync();
         await lines.EndAsync(link.ClusterId, json =>
         {
             json.WriteObjects("settled", settled, each =>
@@ -72,11 +95,11 @@ internal static class PlanAnswers
         });
     }
 
-    /// <summary>A part is so short that the notes name all of its keys.</summary>
-    private static Change[] ChangesOf(PageRequest request)
+    /// <summary>A request has no more changes than the notes of its answer can name.</summary>
+    private static Change[] ChangesOf(PageRequest request, int changesMax)
     {
-        Change[] changes = [.. request.List("changes").Take(KeyNote.KeysMax + 1).Select(ChangeOf)];
-        return changes.Length is > 0 and <= KeyNote.KeysMax ? changes : throw new FormatException($"a request must have between 1 and {KeyNote.KeysMax} changes");
+        Change[] changes = [.. request.List("changes").Take(changesMax + 1).Select(ChangeOf)];
+        return changes.Length > 0 && changes.Length <= changesMax ? changes : throw new FormatException($"a request must have between 1 and {changesMax} changes");
     }
 
     private static Change ChangeOf(PageRequest fields)

@@ -199,26 +199,13 @@ public sealed class SelectorTests
         (await stage.RunAsync("history")).Says(0, "rollback --namespace shop --to REVISION");
         (await stage.RunAsync("rollback --namespace shop --to 3 --dry-run")).Says(0, "Stop all controller managers");
         string point = Regex.Match((await stage.RunAsync("rollback /registry/ --to 3 --dry-run")).Out, @"(?<=Point: )\S+").Value;
-        foreach (string flags in (string[])["--to 3 --namespace shop", "--to 3 --match **", "--to 3 --deletions", "--to 3 --until 4", "--since 3", "--only 4", $"--to {point}"])
+        string[] forms = ["--to 3", "--to 3 --keep-leased -w json", "--to 3 --namespace shop", "--to 3 --match **", "--to 3 --deletions", "--to 3 --until 4", "--since 3", "--only 4", $"--to {point}"];
+        foreach (string flags in forms)
             (await stage.RunAsync($"rollback /registry/ {flags} --yes")).Says(1, "nothing was written", "add --controllers-stopped");
+        (await stage.RunAsync("rollback --all --to 3 --yes")).Says(1, "add --controllers-stopped");
         (await stage.RunAsync("rollback --only 4", static () => Task.FromResult("n\ny\n"))).Says(1, "Are the controller managers stopped?");
         Assert.Empty(await stage.KeysAsync());
         (await stage.RunAsync("rollback --namespace shop --to 3 --yes --controllers-stopped")).Says(0, "Created 2,");
-    }
-
-    [Theory]
-    [InlineData("/registry/", true)]
-    [InlineData("--all --keep-leased -w json", true)]
-    [InlineData("/registry/ --controllers-stopped", false)]
-    public async Task A_plain_rollback_of_Kubernetes_objects_warns_of_the_controllers_and_goes_on(string words, bool warns)
-    {
-        await using Stage stage = await Stage.StartAsync();
-        await stage.PutAsync("/registry/namespaces/shop", "k8s\0");
-        await stage.PutAsync("/registry/persistentvolumeclaims/shop/data", "k8s\0");
-        await stage.DeleteAsync("/registry/");
-        string errors = (await stage.RunAsync($"rollback {words} --to 3 --yes")).Says(0).Error;
-        Assert.Equal(warns, errors.Contains("Warning: Kubernetes' controllers may be running", StringComparison.Ordinal));
-        (await stage.RunAsync("diff /registry/ --from 3")).Says(0, "0 deleted, 2 equal");
     }
 
     [Theory]

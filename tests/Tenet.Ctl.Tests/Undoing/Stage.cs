@@ -38,7 +38,7 @@ internal sealed class Stage(string url, IAsyncDisposable? member = null) : IAsyn
     /// <summary>What the tool calls.</summary>
     public string Endpoint { get; set; } = url;
 
-    /// <summary>Stands between the tool and each of its transactions, after <see cref="RelayAsync"/>.</summary>
+    /// <summary>Stands between the tool and each of its transactions that may write, after <see cref="RelayAsync"/>.</summary>
     public Func<Func<Task<TxnResponse>>, Task<TxnResponse>> AroundTxn { get; set; } = static send => send();
 
     /// <summary>Called before each of the tool's reads, after <see cref="RelayAsync"/>.</summary>
@@ -124,7 +124,7 @@ internal sealed class Stage(string url, IAsyncDisposable? member = null) : IAsyn
         Method[] methods =
         [
             .. more,
-            Passed(KvMethods.Txn, (_, send) => AroundTxn(send)),
+            Passed(KvMethods.Txn, (request, send) => request.Failure.Count > 0 ? send() : AroundTxn(send)),
             Passed(KvMethods.Range, async (request, send) =>
             {
                 await BeforeRange(request);

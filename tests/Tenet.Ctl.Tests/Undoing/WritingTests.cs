@@ -52,7 +52,7 @@ public sealed class WritingTests
     [Fact]
     public async Task An_interrupted_run_says_what_it_did_and_is_completed_by_the_next()
     {
-        (Stage stage, long past) = await EmptiedAsync(300);
+        (Stage stage, long past) = await EmptiedAsync(300, isTooLarge: true);
         await using Stage _ = stage;
         using CancellationTokenSource interruption = new();
         stage.AroundTxn = async send =>
@@ -74,7 +74,7 @@ public sealed class WritingTests
     [Trait("Run", "Long")]
     public async Task No_signal_ends_the_process_before_it_has_said_what_it_did(string start, string signal, int exitCode)
     {
-        (Stage stage, long past) = await EmptiedAsync(2_000);
+        (Stage stage, long past) = await EmptiedAsync(2_000, isTooLarge: true);
         await using Stage _ = stage;
         string[] line =
         [
@@ -96,16 +96,33 @@ public sealed class WritingTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_transaction_without_an_answer_is_found_out_and_takes_effect_once(bool isApplied)
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public async Task A_transaction_without_an_answer_is_found_out_and_takes_effect_once(bool isApplied, bool isTooLarge)
     {
-        (Stage stage, long past) = await EmptiedAsync(200);
+        (Stage stage, long past) = await EmptiedAsync(300, isTooLarge);
+        (string revisions, long last) = isTooLarge ? ($"{past + 2}-{past + 4}", past + 4) : ($"{past + 2}", past + 2);
         await using Stage _ = stage;
         LoseOnce(stage, send => isApplied ? send() : Task.CompletedTask);
-        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "Created 200,", $"To undo this:\n  tenetctl --endpoints={stage.Endpoint} rollback /a/ --only {past + 2}-{past + 3} ");
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "Created 300,", $"To undo this:\n  tenetctl --endpoints={stage.Endpoint} rollback /a/ --only {revisions} ");
         RangeResult all = await stage.Client.Kv.RangeAsync(KeyRange.All);
-        Assert.Equal((200, past + 3), (all.Items.Count, all.Revision));
+        Assert.Equal((300, last), (all.Items.Count, all.Revision));
+    }
+
+    [Fact]
+    public async Task A_large_transaction_that_is_sent_again_brings_back_no_key_that_was_deleted_meanwhile()
+    {
+        (Stage stage, long past) = await EmptiedAsync(300);
+        await using Stage _ = stage;
+        LoseOnce(stage, async send =>
+        {
+            await send();
+            await Task.WhenAll(stage.DeleteAsync("/a/000"), stage.DeleteAsync("/a/200"));
+        });
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(1, "may have been written (2):\n  /a/000\n  /a/200\nCreated 298,");
+        Assert.Equal(298, (await stage.KeysAsync()).Length);
     }
 
     [Fact]
@@ -125,14 +142,14 @@ public sealed class WritingTests
     [Fact]
     public async Task A_transaction_that_cannot_be_found_out_is_reported_as_unknown()
     {
-        (Stage stage, long past) = await EmptiedAsync(130);
+        (Stage stage, long past) = await EmptiedAsync(300, isTooLarge: true);
         await using Stage _ = stage;
         stage.AroundTxn = static _ => throw EtcdErrors.Timeout.ToException();
-        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(1, "may have been written (128):", "/a/127\nCreated 0,", "Not written: 2 keys.", "To undo", "request timed out");
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(1, "may have been written (128):", "/a/127\nCreated 0,", "Not written: 172 keys.", "To undo", "request timed out");
     }
 
     [Theory]
-    [InlineData(true, "Created 128,")]
+    [InlineData(true, "Created 130,")]
     [InlineData(false, "Created 0,")]
     public async Task A_refusal_for_space_counts_what_was_applied_all_the_same(bool isApplied, string count)
     {
@@ -143,10 +160,11 @@ public sealed class WritingTests
         Assert.DoesNotContain("unknown", run.Out, StringComparison.Ordinal);
     }
 
-    private static async Task<(Stage Stage, long Past)> EmptiedAsync(int keys)
+    /// <summary>If they are to be too large, 128 keys fit into a request, and 300 do not.</summary>
+    private static async Task<(Stage Stage, long Past)> EmptiedAsync(int keys, bool isTooLarge = false)
     {
         Stage stage = await Stage.StartAsync();
-        long past = await stage.FillAsync(keys);
+        long past = await stage.FillAsync(keys, isTooLarge ? new string('v', 8_000) : "v");
         await stage.DeleteAsync("/a/");
         await stage.RelayAsync();
         return (stage, past);

@@ -31,6 +31,9 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
     /// <summary>The size of the keys and values to write.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The size of the live keys that are deleted or overwritten.</summary>
+    public long ReplacedBytes { get; private set; }
+
     /// <summary>What the preview points out. A command may add its own.</summary>
     public List<KeyNote> Notes => field ??= [_leasedDeleted, _leaseRemoved];
 
@@ -50,6 +53,7 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
         if (live is { Lease: not 0 } && wanted is not { Lease: not 0 })
             (wanted is null ? _leasedDeleted : _leaseRemoved).Add(change.Key);
         Bytes += wanted?.CalculateSize() ?? change.Key.Length;
+        ReplacedBytes += live?.CalculateSize() ?? 0;
         Pair? guard = live is null || KeepsLiveValues ? live : new() { Key = live.Key, ModRevision = live.ModRevision };
         _spools[(int)kind].Add(new(guard, wanted) { FreesSpace = wanted is null || wanted.Value.Length < live?.Value.Length });
     }

@@ -5,9 +5,9 @@ namespace Tenet.Client.Past.Plans;
 /// <summary>Something to say about a group of keys. It counts all of them and keeps the first.</summary>
 /// <param name="name">Its name in JSON.</param>
 /// <param name="text">Its heading, without a full stop.</param>
-internal sealed class KeyNote(string name, string text)
+/// <param name="keysMax">How many it keeps.</param>
+internal sealed class KeyNote(string name, string text, int keysMax = KeyNote.KeysMax)
 {
-    /// <summary>More than a transaction has, so that the keys of one are always named.</summary>
     public const int KeysMax = 1000;
 
     private readonly List<ByteString> _keys = [];
@@ -23,7 +23,7 @@ internal sealed class KeyNote(string name, string text)
     public void Add(ByteString key)
     {
         Count++;
-        if (_keys.Count < KeysMax)
+        if (_keys.Count < keysMax)
             _keys.Add(key);
     }
 }

@@ -5,22 +5,23 @@ using Tenet.Client.Past.Selecting;
 namespace Tenet.Client.Past.Plans;
 
 /// <summary>What became of the keys of a plan. Each key that was reached is counted once.</summary>
-internal sealed class PlanOutcome
+/// <param name="namedMax">How many keys each note names.</param>
+internal sealed class PlanOutcome(int namedMax)
 {
     private readonly long[] _done = new long[ChangePlan.Kinds.Count];
 
     /// <summary>Keys that somebody else has brought into the planned state after the preview.</summary>
     public long AlreadyDone { get; set; }
 
-    public KeyNote Conflicts { get; } = new("conflicts", "Skipped, because they changed after the preview");
+    public KeyNote Conflicts { get; } = new("conflicts", "Skipped, because they changed after the preview", namedMax);
 
-    public KeyNote LeaseEnded { get; } = new("lease_ended", "Skipped, because their lease ended after the preview");
+    public KeyNote LeaseEnded { get; } = new("lease_ended", "Skipped, because their lease ended after the preview", namedMax);
 
-    public KeyNote TooLarge { get; } = new("too_large", "Skipped, because they exceed --max-request-bytes of the members or of this command");
+    public KeyNote TooLarge { get; } = new("too_large", "Skipped, because they exceed --max-request-bytes of the members or of this command", namedMax);
 
-    public KeyNote Denied { get; } = new("denied", "Skipped, because this user may not write them or another key of their lease. Root can write them");
+    public KeyNote Denied { get; } = new("denied", "Skipped, because this user may not write them or another key of their lease. Root can write them", namedMax);
 
-    public KeyNote Unknown { get; } = new("unknown", "Outcome unknown. These keys may have been written");
+    public KeyNote Unknown { get; } = new("unknown", "Outcome unknown. These keys may have been written", namedMax);
 
     public IReadOnlyList<KeyNote> Notes => [Conflicts, LeaseEnded, TooLarge, Denied, Unknown];
 

@@ -9,20 +9,23 @@ using Pair = Tenet.Protocol.Mvccpb.KeyValue;
 namespace Tenet.Client.Past.Plans;
 
 /// <summary>
-/// Writes a plan in transactions. Each requires that its keys have the mod revisions of the preview, so it overwrites nothing newer, and
-/// it takes effect once however often it is sent.
+/// Writes a plan in one transaction if it fits into a request, and else in small ones. Each requires that its keys have the mod revisions of the
+/// preview, so it overwrites nothing newer, and it takes effect once however often it is sent.
 /// </summary>
 /// <param name="calls">The cluster.</param>
 /// <param name="options">The time limit of each call.</param>
 /// <param name="preview">The cluster and the revision that the preview saw.</param>
-/// <param name="writes">The changes in the order of writing. They are read again if a prefix is full.</param>
+/// <param name="writes">The changes in the order of writing. They are read more than once.</param>
 /// <param name="interruption">Stops the run between two calls. A call that is under way is awaited, so that its outcome is known.</param>
 internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, ResponseHeader preview, IEnumerable<Change> writes, CancellationToken interruption)
 {
     private const int AttemptsMax = 4;
     private const int OverheadBytes = 64;
 
-    private readonly PlanOutcome _outcome = new();
+    /// <summary>No larger plan is tried in one request. <see cref="SizeOf"/> can be twice the true size.</summary>
+    private readonly long _wholeBytesMax = 2L * ((calls as ClientInvoker)?.SendBytesMax ?? (8 << 20));
+
+    private readonly PlanOutcome _outcome = new(KeyNote.KeysMax);
     private readonly HashSet<long> _endedLeases = [];
 
     /// <summary>The changes that a full prefix has refused in the plan's own order.</summary>
@@ -49,6 +52,12 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Gets the number of keys that were reached, after each transaction.</summary>
+    public Action<long> Progress { get; init; } = static _ => { };
+
+    /// <summary>How many keys each note of the outcome names.</summary>
+    public int NamedKeysMax { init => _outcome = new(value); }
+
     /// <summary>True to end the run at a key that has changed after the preview, instead of going on without it.</summary>
     public bool StopsAtConflict { get; init; }
 
@@ -56,13 +65,13 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     public Action<Change, long?> Settled { get; init; } = static (_, _) => { };
 
     /// <summary>Writes as much as it can. A failure or an interruption is in the outcome.</summary>
-    public async Task<PlanOutcome> RunAsync(Action<long> progress)
+    public async Task<PlanOutcome> RunAsync()
     {
         try
         {
-            int taken = await WriteAllAsync(writes, progress);
+            int taken = await WriteAllAsync(writes);
             if (_postponed.Count > 0)
-                await FreeSpaceFirstAsync(writes.Skip(taken), progress);
+                await FreeSpaceFirstAsync(writes.Skip(taken));
         }
         catch (Exception exception) when (exception is CallException or OperationCanceledException or IOException)
         {
@@ -83,18 +92,11 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
 
     private static long SizeOf(Change change) => OverheadBytes + (2L * change.Key.Length) + (change.After?.Value.Length ?? 0);
 
-    private static TxnRequest Guarded(Change[] batch)
+    /// <summary>No call tells the member's limit. The next guess is an eighth lower, but passes no limit that would still take the steps at once.</summary>
+    private static int FewerOperations(Change[][] steps, int refused)
     {
-        TxnRequest request = new();
-        foreach (Change change in batch)
-        {
-            request.Compare.Add(new Compare { Key = change.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = GuardOf(change.Before) });
-            request.Success.Add(change.After is { } after
-                ? new RequestOp { RequestPut = new() { Key = after.Key, Value = after.Value, Lease = after.Lease } }
-                : new RequestOp { RequestDeleteRange = new() { Key = change.Key } });
-        }
-
-        return request;
+        int lowest = Math.Max(1, refused * 7 / 8);
+        return Enumerable.Range(lowest, refused - lowest).FirstOrDefault(operations => new GuardedWrite(steps, operations).Fits, lowest);
     }
 
     /// <summary>Groups the changes that are tied. No transaction has only a part of a step.</summary>
@@ -129,6 +131,17 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         }
     }
 
+    /// <summary>All changes in one batch, unless that is known not to fit.</summary>
+    private IEnumerable<Change[]> WholeOrBatches(IEnumerable<Change> changes)
+    {
+        long bytes = 0;
+        Change[] all = [.. changes.TakeWhile(change => (bytes += SizeOf(change)) <= _wholeBytesMax)];
+        return all.Length > 0 && bytes <= _wholeBytesMax && WriteOf(all).Fits ? [all] : Batches(changes);
+    }
+
+    private GuardedWrite WriteOf(Change[] batch) => new([.. Steps(batch)], _operationsMax);
+
+    /// <summary>A plan that takes several revisions anyway gets small ones, which hold up no other write.</summary>
     private IEnumerable<Change[]> Batches(IEnumerable<Change> changes)
     {
         List<Change> batch = [];
@@ -152,15 +165,14 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     }
 
     /// <summary>Writes until a change is postponed, and returns how many changes it has taken.</summary>
-    private async Task<int> WriteAllAsync(IEnumerable<Change> changes, Action<long> progress)
+    private async Task<int> WriteAllAsync(IEnumerable<Change> changes)
     {
         int taken = 0;
-        foreach (Change[] batch in Batches(changes))
+        foreach (Change[] batch in WholeOrBatches(changes))
         {
             if (_outcome.Reached == 0)
                 await ReadAsync(batch[0]);
             await WriteAsync(batch);
-            progress(_outcome.Reached);
             taken += batch.Length;
             if (_postponed.Count > 0)
                 break;
@@ -173,12 +185,12 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     /// In this order, a prefix never grows beyond its final state. It is not the usual one, because a run that stops half way may have deleted
     /// keys whose replacements are still missing.
     /// </summary>
-    private async Task FreeSpaceFirstAsync(IEnumerable<Change> unread, Action<long> progress)
+    private async Task FreeSpaceFirstAsync(IEnumerable<Change> unread)
     {
         IEnumerable<Change[]> rest = Steps(_postponed.ToArray().Concat(unread));
         _postponed.Clear();
         _freesSpaceFirst = true;
-        await WriteAllAsync(Those(frees: true).Concat(Those(frees: false)), progress);
+        await WriteAllAsync(Those(frees: true).Concat(Those(frees: false)));
 
         IEnumerable<Change> Those(bool frees) => rest.Where(step => step.All(static change => change.FreesSpace) == frees).SelectMany(static step => step);
     }
@@ -188,12 +200,15 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         batch = WithoutEndedLeases(batch);
         try
         {
-            while (batch.Length > 0 && !await TrySendAsync(batch))
+            if (batch.Length > _operationsMax && !await TryOutAsync(batch) && StopsAtConflict)
+                batch = await WithoutChangedAsync(batch);
+            while (batch.Length > 0)
             {
-                batch = await SortOutAsync(batch);
-                if (StopsAtConflict && _outcome.Conflicts.Count > 0)
-                    throw new IOException("somebody has changed keys after the preview");
+                batch = await SendAsync(batch);
+                batch = await WithoutChangedAsync(batch);
             }
+
+            Progress(_outcome.Reached);
         }
         catch (CallException refusal) when (MayConcernSome(refusal, batch))
         {
@@ -216,20 +231,46 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         }
     }
 
-    /// <summary>Sends a transaction until an answer comes. Returns false if a key was not as in the preview.</summary>
-    private async Task<bool> TrySendAsync(Change[] batch)
+    /// <summary>
+    /// Comes before a nested transaction, in which older etcd checks no permissions, and which goes on past a changed key. Returns false if a key is not
+    /// as in the preview.
+    /// </summary>
+    private async Task<bool> TryOutAsync(Change[] batch)
     {
-        TxnRequest request = Guarded(batch);
+        bool isAsPreviewed = true;
+        foreach (Change[] some in batch.Chunk(_operationsMax))
+        {
+            interruption.ThrowIfCancellationRequested();
+            TxnResponse response = await calls.UnaryAsync(KvMethods.Txn, GuardedWrite.Trial(some), options, CancellationToken.None);
+            CheckCluster(response.Header);
+            isAsPreviewed &= response.Responses.Select(static read => GuardOf(read.ResponseRange.Kvs.FirstOrDefault())).SequenceEqual(some.Select(static change => GuardOf(change.Before)));
+        }
+
+        return isAsPreviewed;
+    }
+
+    private async Task<Change[]> WithoutChangedAsync(Change[] batch)
+    {
+        Change[] rest = await SortOutAsync(batch);
+        return StopsAtConflict && _outcome.Conflicts.Count > 0 ? throw new IOException("somebody has changed keys after the preview") : rest;
+    }
+
+    /// <summary>Sends a transaction until an answer comes. Returns the changes that it has not written, because a key was not as in the preview.</summary>
+    private async Task<Change[]> SendAsync(Change[] batch)
+    {
+        GuardedWrite write = WriteOf(batch);
+        TxnRequest request = write.Request();
         for (int attempt = 1; ; attempt++)
         {
             interruption.ThrowIfCancellationRequested();
             try
             {
                 TxnResponse response = await calls.UnaryAsync(KvMethods.Txn, request, options, CancellationToken.None);
+                (Change[] written, Change[] skipped) = response.Succeeded ? write.Divide(response) : ([], batch);
                 if (response.Succeeded)
-                    CountWritten(batch, response.Header.Revision);
+                    CountWritten(written, response.Header.Revision);
                 CheckCluster(response.Header);
-                return response.Succeeded;
+                return skipped;
             }
             catch (CallException failure) when (FailureKinds.IsTemporary(failure))
             {
@@ -286,7 +327,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     }
 
     /// <summary>
-    /// A transaction writes all of its keys or none, so a key with its old mod revision proves that it wrote none. A key that is still
+    /// A transaction that writes leaves no key as it was in the preview, so a key with its old mod revision proves that it wrote none. A key that is still
     /// absent may have been created and deleted, so it counts only if no key looks written.
     /// </summary>
     private static bool ShowsNoWrite(Change[] batch, List<KeyState> states)
@@ -315,7 +356,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
         return (Change.AreEqual(live, change.After) ? KeyState.AsPlanned : KeyState.Other, GuardOf(live));
     }
 
-    /// <summary>Writes the halves of a transaction that was refused, until the key that causes it is alone.</summary>
+    /// <summary>Writes a transaction that was refused in another shape or in parts, until the key that causes it is alone.</summary>
     private async Task SplitAsync(Change[] batch, CallException refusal)
     {
         Change[][] steps = [.. Steps(batch)];
@@ -325,13 +366,18 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
             return;
         }
 
-        int half = (batch.Length + 1) / 2;
         if (refusal.Reason == Reason.TooManyOperations)
-            _operationsMax = Math.Min(_operationsMax, half);
+            _operationsMax = FewerOperations(steps, refused: Math.Min(_operationsMax, batch.Length));
         else if (refusal is TooLargeException)
             _bytesMax = Math.Min(_bytesMax, batch.Sum(SizeOf) / 2);
-        foreach (Change[][] part in steps.Chunk((steps.Length + 1) / 2))
-            await WriteAsync([.. part.SelectMany(static step => step)]);
+        IEnumerable<Change[]> parts = refusal switch
+        {
+            { Reason: Reason.TooManyOperations } => WholeOrBatches(batch),
+            TooLargeException => Batches(batch),
+            _ => steps.Chunk((steps.Length + 1) / 2).Select(static half => half.SelectMany(static step => step).ToArray()),
+        };
+        foreach (Change[] part in parts)
+            await WriteAsync(part);
     }
 
     private void Skip(Change[] step, CallException refusal)
