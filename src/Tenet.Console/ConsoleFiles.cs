@@ -143,8 +143,10 @@ internal sealed class ConsoleFiles(KeyFileLimits limits)
         json.WriteStartArray("notes");
         foreach (string note in file.Notes)
             json.WriteStringValue(note);
-        if (file.Arrays.Count > 0)
-            json.WriteStringValue("Arrays get a key for each item, from 0 on. Further items that the cluster has already stay. `tenetctl import --prune` deletes them.");
+        json.WriteEndArray();
+        json.WriteStartArray("replaced");
+        foreach (byte[] name in file.Replaced)
+            json.WriteBase64StringValue(name);
         json.WriteEndArray();
         json.WriteEndObject();
         return KeyFileFormat.Json;

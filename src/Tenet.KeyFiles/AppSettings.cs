@@ -13,14 +13,15 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
 {
     private const string HowRead = "The file is read as .NET reads appsettings.json. Nested names are joined with /, as in Logging/LogLevel/Default.";
     private const string HowYamlIsRead = "The file is read as nested YAML. Names are joined with /, as in server/port. Values such as no, 010 and 1e3 stay as written.";
+    private const string HowNamesAreEqual = ".NET ignores upper and lower case, and begins a section at a colon.";
 
-    private readonly List<Setting> _settings = [];
-    private readonly List<string> _arrays = [];
-    private readonly Dictionary<string, long> _lines = new(StringComparer.OrdinalIgnoreCase);
-    private readonly CountedNote _nulls = new("Nulls and empty sections get no key, so they hide no value that is set elsewhere");
+    private readonly List<(Name Name, string? Value, long Line)> _values = [];
+    private readonly List<Name> _replaced = [];
+    private readonly CountedNote _nulls = new("Nulls get no key, and delete what the cluster has under their names");
+    private readonly CountedNote _emptySections = new("Empty sections get no key");
     private readonly CountedNote _colons = new("A colon in a name begins a section, as in .NET, so the name a:b becomes the key a/b");
     private readonly CountedNote _truths = new("true and false become True and False, as in .NET");
-    private long _pathCharacters;
+    private long _bytes;
     private int _openArrays;
 
     /// <summary>True if the settings go to .NET directly. They need not fit into keys then, so names and values stay as written.</summary>
@@ -63,12 +64,12 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
     public KeyFile Read()
     {
         events.Consume<MappingStart>();
-        ReadSection("");
+        ReadSection(Name.Root);
         EntryList entries = new(limits);
-        foreach (Setting setting in _settings)
+        foreach (Setting setting in Settings())
             entries.Add(Encoding.UTF8.GetBytes(setting.Name), Encoding.UTF8.GetBytes(setting.Value), setting.Line);
-        string[] notes = [format == KeyFileFormat.Json ? HowRead : HowYamlIsRead, .. _colons.IfAny, .. _truths.IfAny, .. _nulls.IfAny];
-        return new KeyFile(entries.All, notes) { Arrays = _arrays.ConvertAll(Encoding.UTF8.GetBytes) };
+        string[] notes = [format == KeyFileFormat.Json ? HowRead : HowYamlIsRead, .. _colons.IfAny, .. _truths.IfAny, .. _nulls.IfAny, .. _emptySections.IfAny];
+        return new KeyFile(entries.All, notes) { Replaced = [.. Outermost(_replaced.Select(name => name.Joined(Separator))).Select(Encoding.UTF8.GetBytes)] };
     }
 
     /// <summary>Reads a file that is the value of one key. It may also be a list or a scalar.</summary>
@@ -76,8 +77,21 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
     public IReadOnlyList<Setting> ReadAsValue()
     {
         _isValue = true;
-        ReadValue("", events.Current!.Start.Line);
-        return _settings;
+        ReadValue(Name.Root, events.Current!.Start.Line);
+        return [.. Settings()];
+    }
+
+    /// <summary>With colons, a file can name a part of an array beside it, or an array twice.</summary>
+    private static IEnumerable<string> Outermost(IEnumerable<string> names)
+    {
+        string? last = null;
+        foreach (string folder in names.Select(static name => name + '/').Order(StringComparer.Ordinal))
+        {
+            if (last is not null && folder.StartsWith(last, StringComparison.Ordinal))
+                continue;
+            last = folder;
+            yield return folder[..^1];
+        }
     }
 
     /// <returns>True if the value has the form in which an export wraps bytes or text.</returns>
@@ -112,43 +126,53 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
         return name.Value.Replace(':', '/');
     }
 
-    private string Below(string path) => path.Length == 0 ? "" : path + Separator;
-
-    private void ReadSection(string prefix)
+    private void ReadSection(Name section)
     {
         while (!events.TryConsume<MappingEnd>(out _))
         {
             Scalar name = events.Consume<Scalar>();
-            ReadValue(prefix + SegmentsOf(name), name.Start.Line);
+            ReadValue(section.Then(SegmentsOf(name)), name.Start.Line);
         }
     }
 
-    private void ReadValue(string path, long line)
+    private void ReadValue(Name name, long line)
     {
-        // Each key repeats the names of its sections, so a small file could ask for any amount of memory.
-        _pathCharacters += path.Length;
-        if (_pathCharacters > limits.BytesMax)
-            throw new KeyFileException(line, $"The joined names are larger than {limits.BytesMax >> 20} MiB. {limits.Advice}") { Problem = KeyFileProblem.TooLarge };
         ParsingEvent start = events.Consume<ParsingEvent>();
         if (start is Scalar scalar)
-            Add(path, TextOf(scalar), line);
+            ReadScalar(name, TextOf(scalar), line);
         else if (start is SequenceStart)
-            ReadArray(path, line);
+            ReadArray(name, line);
         else if (events.TryConsume<MappingEnd>(out _))
-            Add(path, null, line);
+            ReadEmptySection(name, line);
         else
-            ReadSection(Below(path));
+            ReadSection(name);
     }
 
-    private void ReadArray(string path, long line)
+    private void ReadScalar(Name name, string? value, long line)
+    {
+        Add(name, value, line);
+        if (value is not null)
+            return;
+        _nulls.Add(line);
+        if (_openArrays == 0)
+            _replaced.Add(name);
+    }
+
+    private void ReadEmptySection(Name name, long line)
+    {
+        Add(name, null, line);
+        _emptySections.Add(line);
+    }
+
+    private void ReadArray(Name name, long line)
     {
         if (_openArrays++ == 0)
-            _arrays.Add(Below(path));
+            _replaced.Add(name);
         // .NET binds an empty text to an empty array.
         if (events.Current is SequenceEnd)
-            Add(path, "", line);
+            Add(name, "", line);
         for (int index = 0; !events.TryConsume<SequenceEnd>(out _); index++)
-            ReadValue(string.Create(CultureInfo.InvariantCulture, $"{Below(path)}{index}"), events.Current!.Start.Line);
+            ReadValue(name.Then(index.ToString(CultureInfo.InvariantCulture)), events.Current!.Start.Line);
         _openArrays--;
     }
 
@@ -162,22 +186,40 @@ internal sealed class AppSettings(IParser events, KeyFileFormat format, KeyFileL
         return scalar.Value == "true" ? bool.TrueString : bool.FalseString;
     }
 
-    private void Add(string path, string? value, long line)
+    private void Add(Name name, string? value, long line)
     {
-        if (_lines.Count == limits.KeysMax)
+        if (_values.Count == limits.KeysMax)
             throw limits.TooManyKeys();
-        if (!_lines.TryAdd(path, line))
-            throw new KeyFileException(line, $"The setting {KeyFileException.Quote(path)} is also in line {_lines[path]}; .NET ignores upper and lower case, and begins a section at a colon. Remove one of the two.");
-        if (value is not null)
+        _bytes += name.Bytes + Encoding.UTF8.GetByteCount(value ?? "");
+        if (_bytes > limits.BytesMax)
+            throw limits.ExpandsTooFar(line);
+        _values.Add((name, value, line));
+    }
+
+    /// <summary>Each key repeats the names of its sections, so a small file could ask for any amount of memory. Names are joined only once all are known to fit.</summary>
+    private IEnumerable<Setting> Settings()
+    {
+        Dictionary<string, long> lines = new(StringComparer.OrdinalIgnoreCase);
+        foreach ((Name name, string? value, long line) in _values)
         {
-            _settings.Add(new(path, value, line));
-            return;
+            string path = name.Joined(Separator);
+            if (!lines.TryAdd(path, line))
+                throw new KeyFileException(line, $"The setting {KeyFileException.Quote(path)} is also in line {lines[path]}; {HowNamesAreEqual} Remove one of the two.");
+            if (value is not null)
+                yield return new(path, value, line);
         }
+    }
 
-        _nulls.Add(line);
+    /// <summary>A name below those of its sections.</summary>
+    private sealed class Name(Name? section, string own)
+    {
+        public static Name Root { get; } = new(null, "");
 
-        // In YAML, a list whose last item is removed becomes a null.
-        if (_openArrays == 0)
-            _arrays.Add(Below(path));
+        /// <summary>The size of the joined name.</summary>
+        public long Bytes { get; } = (section is null ? 0 : section.Bytes + 1) + Encoding.UTF8.GetByteCount(own);
+
+        public Name Then(string next) => new(Bytes == 0 ? null : this, next);
+
+        public string Joined(char separator) => section is null ? own : $"{section.Joined(separator)}{separator}{own}";
     }
 }

@@ -18,10 +18,9 @@ internal sealed class EntryList(KeyFileLimits limits)
             throw new KeyFileException(line, "The key is empty.");
         if (All.Count == limits.KeysMax)
             throw limits.TooManyKeys();
-        // Only aliases make the keys and values twice as large as their file.
         _bytes += key.Length + value.Length;
-        if (_bytes > 2L * limits.BytesMax)
-            throw new KeyFileException(line, $"Aliases make the values larger than {limits.BytesMax >> 19} MiB. {limits.Advice}") { Problem = KeyFileProblem.TooLarge };
+        if (_bytes > limits.BytesMax)
+            throw limits.ExpandsTooFar(line);
         if (!_places.TryAdd(key, All.Count))
             throw new KeyFileException(line, $"The key {KeyFileException.Quote(key)} is also in line {All[_places[key]].Line}. Remove one of the two.");
         All.Add(new KeyFileEntry(key, value, (int)line));

@@ -5,8 +5,8 @@ namespace Tenet.KeyFiles;
 /// <param name="Notes">What a person should know before the keys are written.</param>
 internal sealed record KeyFile(IReadOnlyList<KeyFileEntry> Entries, IReadOnlyList<string> Notes)
 {
-    /// <summary>The outermost arrays of a nested file, and its nulls, which may be emptied arrays. Each is the beginning of its items' keys.</summary>
-    public IReadOnlyList<byte[]> Arrays { get; init; } = [];
+    /// <summary>The names of a nested file's arrays and nulls. The file has all keys that are such a name, or below one. No name is below another.</summary>
+    public IReadOnlyList<byte[]> Replaced { get; init; } = [];
 
     public KeyFile WithNote(string note) => this with { Notes = [.. Notes, note] };
 }
@@ -25,12 +25,15 @@ internal enum KeyFileFormat
 }
 
 /// <summary>How large a file may be.</summary>
-/// <param name="BytesMax">The size of the file.</param>
+/// <param name="BytesMax">The size of the file, and that of its keys and values.</param>
 /// <param name="KeysMax">The number of keys.</param>
 /// <param name="Advice">A sentence that says what to do with a larger file.</param>
 internal sealed record KeyFileLimits(int BytesMax, int KeysMax, string Advice)
 {
     public KeyFileException TooManyBytes() => new($"The file is larger than {BytesMax >> 20} MiB. {Advice}") { Problem = KeyFileProblem.TooLarge };
+
+    public KeyFileException ExpandsTooFar(long line) =>
+        new(line, $"With aliases, references and joined names written out, the keys and values are larger than {BytesMax >> 20} MiB. {Advice}") { Problem = KeyFileProblem.TooLarge };
 
     public KeyFileException TooManyKeys() => new($"The file has more than {KeysMax:N0} keys. {Advice}") { Problem = KeyFileProblem.TooLarge };
 

@@ -21,6 +21,10 @@ internal sealed class KeyFileReader
     private readonly MarkMeaning _meaning;
     private readonly Base64Marks _marks = new();
     private readonly Dictionary<AnchorName, Scalar> _anchors = [];
+
+    /// <summary>All aliases of a value share its bytes, so a file that expands too far takes no memory before it is refused.</summary>
+    private readonly Dictionary<Scalar, byte[]> _anchoredBytes = new(ReferenceEqualityComparer.Instance);
+
     private readonly List<string> _notes = [];
     private long? _markedKeyLine;
 
@@ -193,7 +197,7 @@ internal sealed class KeyFileReader
                 line, $"The key {KeyFileException.Quote(key)} has no value. Write \"\" for an empty value. The text null, and one that begins with #, ! or &, needs quotes.");
         }
 
-        byte[] value = BytesOf(scalar);
+        byte[] value = scalar.Anchor.IsEmpty ? BytesOf(scalar) : _anchoredBytes[scalar] = _anchoredBytes.GetValueOrDefault(scalar) ?? BytesOf(scalar);
         if (scalar.Tag.IsEmpty && Base64Marks.IsMarked(value))
             _marks.Add(_entries.All.Count, value, scalar.Style == ScalarStyle.DoubleQuoted, name.Style == ScalarStyle.DoubleQuoted);
         _entries.Add(key, value, line);

@@ -11,6 +11,27 @@ namespace Tenet.WebConsole.Tests;
 public sealed class ImportTests(Browser browser) : MemberTestBase(browser)
 {
     [BrowserFact]
+    public async Task Arrays_and_nulls_replace_what_is_there_but_no_lock_and_thousands_of_keys_are_one_revision()
+    {
+        await Store.Leases.GrantAsync(TimeSpan.FromMinutes(10), 10);
+        await Store.Kv.PutAsync("Old/lock/a", "", new PutOptions { LeaseId = 10 });
+        foreach (string key in new[] { "Old", "Old/x", "Older", "Items/6000" })
+            await Store.Kv.PutAsync(key, "old");
+        (string[] before, long revision) = (await Store.ContentAsync(), await Store.RevisionAsync());
+        await using Window window = await OpenAsync();
+        await window.ChooseAsync("More", "Import…");
+        await window.PickFileAsync($"Old: null\nItems: [{string.Join(',', Enumerable.Range(0, 6000))}]\n");
+        await window.AcceptAsync("3 to delete, 6,000 to create, 1 left out", "Import");
+        Assert.Equal(revision + 1, await Store.RevisionAsync());
+        Assert.Equal(["Old/lock/a= lease 10", "Older=old"], (await Store.ContentAsync())[6000..]);
+
+        await window.Button("Undo").ClickAsync();
+        await window.AcceptAsync("6,000 to delete, 3 to create", "Undo", typed: 6000);
+        Assert.Equal(revision + 2, await Store.RevisionAsync());
+        await Store.HoldsAsync(before);
+    }
+
+    [BrowserFact]
     public async Task An_import_shows_new_changed_and_equal_keys_and_writes_only_what_differs()
     {
         long lease = (await Store.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;
@@ -31,7 +52,7 @@ public sealed class ImportTests(Browser browser) : MemberTestBase(browser)
         await Store.HoldsAsync(before);
 
         await window.AcceptAsync("1 to change, 1 to create, 1 equal", "Import");
-        await Store.HoldsAsync($"/app/host=db2 lease {lease}", "/app/port=5432", "/app/user=app");
+        await Store.HoldsAsync("/app/host=db2", "/app/port=5432", "/app/user=app");
         Assert.Equal(1, (await Store.Kv.GetAsync("/app/port"))!.Version);
         await window.Button("Undo").ClickAsync();
         await window.AcceptAsync("1 to delete, 1 to change", "Undo");

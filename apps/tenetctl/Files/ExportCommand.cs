@@ -92,7 +92,7 @@ internal sealed class ExportCommand
         error.Line($"Exported {PlanReports.Keys(totals.Keys)} {keys.Source}.");
         error.Line($"Point: {keys.Point}");
         if (totals.Leased > 0)
-            error.Line($"The file keeps no leases. {PlanReports.Keys(totals.Leased)} had one, and will not expire if an import creates them.");
+            error.Line($"The file keeps no leases. {PlanReports.Keys(totals.Leased)} had one, and will not expire after an import.");
         if (totals.Bytes > ImportCommand.Limits.BytesMax / 2 || totals.Keys > ImportCommand.Limits.KeysMax)
             error.Line($"`import` takes files of up to {ImportCommand.Limits.BytesMax >> 20} MiB and {ImportCommand.Limits.KeysMax:N0} keys. If this one is larger, export prefix by prefix.");
     }

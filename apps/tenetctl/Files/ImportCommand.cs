@@ -1,10 +1,13 @@
 using Google.Protobuf;
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Past;
 using Tenet.Client.Past.Plans;
+using Tenet.Client.Past.Selecting;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
 using Tenet.KeyFiles;
@@ -30,7 +33,7 @@ internal sealed class ImportCommand
         _onlyNew = flags.Switch("only-new", false, "leave keys that exist as they are");
         _prune = flags.Switch("prune", false, "make --prefix equal to the file: delete the keys below it that the file does not have");
         _check = flags.Switch("check", false, "write nothing, and exit with 7 if the cluster differs from the file");
-        _values = flags.Switch("values", false, "show old and new values in the text of the preview. It is on with --prune; --values=false keeps secrets out of a log");
+        _values = flags.Switch("values", false, "show old and new values in the text of the preview. With --prune, a terminal shows them without this flag");
         _base64 = flags.Text("base64", "", "what values that begin with base64: are, if the file does not show it: text or bytes");
         _base64.Words = ["text", "bytes"];
         _plan = new PlanFlags(flags);
@@ -38,8 +41,6 @@ internal sealed class ImportCommand
 
     /// <summary>The file is in memory as a whole, so that a mistake in its last line shows before the first write.</summary>
     public static KeyFileLimits Limits { get; } = new(512 << 20, 5_000_000, "Split it, or export prefix by prefix.");
-
-    private bool ShowsValues => _values.IsGiven ? _values.Value : _prune.Value;
 
     private ByteString Prefix => Keys.Bytes.Of(_prefix.Value);
 
@@ -52,8 +53,11 @@ internal sealed class ImportCommand
                 Writes the keys of a file: an export, flat or nested JSON or YAML such as appsettings.json, a .env file, or the output of
                 `get -w json` or `consul kv export`. - is standard input.
 
-                It shows which keys are new, changed and equal, and asks. It overwrites nothing that changes after the preview. It deletes
-                only with --prune, and never the keys of locks, elections or Data Protection.
+                It shows which keys are new, changed and equal, and asks. It overwrites nothing that changes after the preview, and writes
+                one revision if the changes fit into a request. An imported key has no lease.
+
+                An array or a null of the file replaces all that the cluster has under its name. Other keys are deleted only with --prune,
+                and those of locks, elections and Data Protection never.
                 """,
             Example = """
                 tenetctl import app.yaml
@@ -85,11 +89,13 @@ internal sealed class ImportCommand
             if (_prune.Value)
                 RequireFitForPruning(file.Entries);
             List<KeyFileEntry> entries = Moved(file.Entries);
-            using ChangePlan plan = await new ImportPlanner(session, _onlyNew.Value, ShowsValues).PlanAsync(entries);
-            long leftovers = await AddSurplusAsync(session, plan, entries, file.Arrays);
-            ShownPlan shown = new(plan, $"Import of {name}") { Prefix = _prune.Value ? Prefix : FolderOf(entries), ShowsValues = ShowsValues };
+            List<byte[]> replaced = _prune.Value || _onlyNew.Value ? [] : Moved(file.Replaced);
+            bool showsValues = ShowsValues(session);
+            using ChangePlan plan = await new ImportPlanner(session, _onlyNew.Value, showsValues).PlanAsync(entries);
+            await AddSurplusAsync(session, plan, entries, replaced);
+            ShownPlan shown = new(plan, $"Import of {name}") { Prefix = _prune.Value ? Prefix : FolderOf([.. entries.Select(static entry => entry.Key), .. replaced]), ShowsValues = showsValues };
             await new PlanRunner(session, globals, _plan) { IsPreviewOnly = _check.Value }.RunAsync(shown);
-            return _check.Value && plan.Count + leftovers > 0 ? OwnExitCode.Differs : ExitCode.Success;
+            return _check.Value && plan.Count > 0 ? OwnExitCode.Differs : ExitCode.Success;
         }
         catch (KeyFileException refusal)
         {
@@ -129,18 +135,27 @@ internal sealed class ImportCommand
             throw new KeyFileException($"Its keys begin with the prefix already. Add --strip-prefix {UndoCommand.Quoted(prefix.Span)}, or --strip-prefix= if they are to have it twice.");
     }
 
-    /// <returns>The number of keys that stay, although they are items of the file's arrays.</returns>
-    private async Task<long> AddSurplusAsync(Session session, ChangePlan plan, List<KeyFileEntry> entries, IReadOnlyList<byte[]> arrays)
+    /// <summary>Any other output may be a log. Beside JSON, the text of the preview goes to standard error.</summary>
+    private bool ShowsValues(Session session)
     {
-        if (_prune.Value)
+        bool isTerminal = session.Display.Format == OutputFormat.Json ? session.Console.ErrorIsTerminal : session.Console.OutputIsTerminal;
+        return _values.IsGiven ? _values.Value : _prune.Value && isTerminal;
+    }
+
+    private async Task AddSurplusAsync(Session session, ChangePlan plan, List<KeyFileEntry> entries, List<byte[]> replaced)
+    {
+        try
         {
-            await new SurplusKeys(session, plan, entries).PruneAsync(Prefix);
-            return 0;
+            if (_prune.Value || replaced.Count > 0)
+                await new SurplusKeys(session, plan, entries).DeleteAsync(_prune.Value ? [KeySpan.Prefix(Prefix)] : replaced.SelectMany(RangesOf));
+        }
+        catch (AccessDeniedException refusal) when (!_prune.Value)
+        {
+            throw session.ToCommandException(
+                refusal, wrap: static text => $"{text}. An array or a null replaces the key of its name and all keys below it, so the user must be allowed to read those. Nothing was written");
         }
 
-        byte[] stripped = RawText.Encode(_stripPrefix.Value);
-        ByteString[] moved = [.. arrays.Where(array => array.AsSpan().StartsWith(stripped)).Select(array => ByteString.CopyFrom([.. Prefix.Span, .. array.AsSpan(stripped.Length)]))];
-        return moved.Length == 0 ? 0 : await new SurplusKeys(session, plan, entries).NameLeftoversAsync(moved);
+        static KeySpan[] RangesOf(byte[] name) => [KeySpan.Single(ByteString.CopyFrom(name)), KeySpan.Prefix(ByteString.CopyFrom([.. name, (byte)'/']))];
     }
 
     private static async Task<ReadOnlyMemory<byte>> BytesAsync(string path, Invocation invocation)
@@ -157,13 +172,22 @@ internal sealed class ImportCommand
     }
 
     /// <summary>What all keys have in common, up to a slash. No argument of a command can hold a zero byte.</summary>
-    private static ByteString FolderOf(List<KeyFileEntry> entries)
+    private static ByteString FolderOf(List<byte[]> keys)
     {
-        ReadOnlySpan<byte> common = entries.Count > 0 ? entries[0].Key : [];
+        ReadOnlySpan<byte> common = keys.Count > 0 ? keys[0] : [];
         common = common.IndexOf((byte)0) is >= 0 and int zero ? common[..zero] : common;
-        foreach (KeyFileEntry entry in entries)
-            common = common[..common.CommonPrefixLength(entry.Key)];
+        foreach (byte[] key in keys)
+            common = common[..common.CommonPrefixLength(key)];
         return ByteString.CopyFrom(common[..(common.LastIndexOf((byte)'/') + 1)]);
+    }
+
+    /// <summary>The names of arrays and nulls in the cluster. One that became the prefix itself would delete all keys there, which only <c>--prune</c> may.</summary>
+    private List<byte[]> Moved(IReadOnlyList<byte[]> names)
+    {
+        (byte[] from, byte[] to) = (RawText.Encode(_stripPrefix.Value), RawText.Encode(_prefix.Value));
+        if (names.FirstOrDefault(name => from.AsSpan().SequenceEqual(name) || from.AsSpan().SequenceEqual([.. name, (byte)'/'])) is { } whole)
+            throw new KeyFileException($"--strip-prefix leaves nothing of the name {KeyFileException.Quote(whole)}, which replaces all keys below it. Strip less, or add --prune or --only-new.");
+        return [.. names.Where(name => name.AsSpan().StartsWith(from)).Select(byte[] (name) => [.. to, .. name.AsSpan(from.Length)])];
     }
 
     /// <summary>The entries with the keys that they get in the cluster.</summary>

@@ -22,9 +22,8 @@ internal sealed class ImportPlanner(Session session, bool onlyNew, bool keepsLiv
     private const int SmallBytesMax = 16 << 10;
 
     private readonly KeyNote _equal = new("equal_keys", "Equal, and not written");
-    private readonly KeyNote _expiring = new("equal_leased", "Equal, but they have a lease, and expire with it");
-    private readonly KeyNote _left = new("left", "Left as they are (--only-new), although the file has other values");
-    private readonly KeyNote _leased = new("lease_kept", "Keys to change that keep their lease, and expire with it");
+    private readonly KeyNote _left = new("left", "Left as they are (--only-new), although they differ from the file");
+    private readonly KeyNote _locks = new("locks_kept", "Left as they are, because they belong to locks or elections");
 
     /// <summary>It is lowered when a member refuses so many reads in one transaction, or the answer is too large.</summary>
     private int _readsMax = 64;
@@ -38,7 +37,7 @@ internal sealed class ImportPlanner(Session session, bool onlyNew, bool keepsLiv
         ChangePlan plan = new((await session.TryCallAsync(KvMethods.Txn, Reads(entries.Take(1)), session.Bounded)).Header) { KeepsLiveValues = keepsLiveValues };
         try
         {
-            plan.Notes.AddRange(_leased, _expiring, _left, _equal);
+            plan.Notes.AddRange(_locks, _left, _equal);
             using ProgressLine progress = new(session.Console);
             for (int done = 0; done < entries.Count;)
             {
@@ -72,26 +71,18 @@ internal sealed class ImportPlanner(Session session, bool onlyNew, bool keepsLiv
 
     private void Add(ChangePlan plan, KeyFileEntry entry, KeyValue? live)
     {
-        // The file says nothing about leases, so a key keeps the one that it has.
-        KeyValue wanted = new() { Key = Wrap(entry.Key), Value = Wrap(entry.Value), Lease = live?.Lease ?? 0 };
-        if (Change.AreEqual(live, wanted))
+        // No file has leases. A key that kept one would expire, and the key of a lock that lost it would hold the lock for ever.
+        KeyValue wanted = new() { Key = Wrap(entry.Key), Value = Wrap(entry.Value) };
+        bool isEqual = Change.AreEqual(live, wanted);
+        if (!isEqual && live is not null && (onlyNew || LockKey.Is(live)))
         {
+            (onlyNew ? _left : _locks).Add(wanted.Key);
+            return;
+        }
+
+        if (isEqual)
             _equal.Add(wanted.Key);
-            if (wanted.Lease != 0)
-                _expiring.Add(wanted.Key);
-            plan.Add(live, wanted);
-            return;
-        }
-
-        if (live is not null && onlyNew)
-        {
-            _left.Add(wanted.Key);
-            return;
-        }
-
-        if (wanted.Lease != 0)
-            _leased.Add(wanted.Key);
-        if (SizeOf(entry) > SizeOf(_largest))
+        else if (SizeOf(entry) > SizeOf(_largest))
             _largest = entry;
         plan.Add(live, wanted);
     }

@@ -1,12 +1,14 @@
 // Import and export. The server reads and writes the files, with the code of "tenetctl import" and "export".
 
 import { send } from './api.js';
-import { number, typed } from './bytes.js';
+import { endOfPrefix, number, show, typed } from './bytes.js';
 import { ask, download, field, h, tell } from './dom.js';
 import { bytesInput, checkbox, searchChoice } from './key-fields.js';
 import { keysText, notesOnRights, readKeys, readScope } from './key-scope.js';
+import { isLockKey } from './lease-reading.js';
 import { leaveOut, planOf, requireRights } from './plan.js';
 import { openPlan } from './plan-dialog.js';
+import { mayReadAll } from './readable.js';
 
 /** @typedef {import('./key-scope.js').Scope} Scope */
 /** @typedef {import('./key-scope.js').Work} Work */
@@ -91,23 +93,43 @@ export function exportPrefix(place, format, revision, search) {
 /** @type {(scope: Scope, format: 'json' | 'yaml', revision: number) => Promise<void>} */
 export const exportSelection = (scope, format, revision) => openExport(format, revision, [], () => scope);
 
+/** @type {(stored: import('./readable.js').Stored) => boolean} Whether Data Protection needs it, as in ProtectionKey.cs. */
+const isProtectionKey = ({ key, value }) =>
+  (value.startsWith('<revocation version="') && key.includes('revocation-')) || (value.startsWith('<key id="') && key.endsWith(`key-${value.slice(9, 45)}`));
+
 /**
- * A key that exists keeps its lease, as it does when it is edited.
- * @param {{ entries: Entry[], notes: string[] }} file
+ * An array or a null of a file replaces the key of its name, and all keys below it.
+ * @param {string[]} names
+ * @param {Work} work
+ * @returns {Promise<import('./readable.js').Stored[]>} Those keys.
+ */
+async function readReplaced(names, work) {
+  const prefixes = names.map(name => `${name}/`);
+  const hidden = prefixes.find(prefix => !mayReadAll(prefix, endOfPrefix(prefix)));
+  if (hidden) throw new Error(`The file replaces all keys that begin with ${show(hidden)}, and you may not read all of them. Nothing was written.`);
+  return [...(await readKeys(names, work)).values(), ...(await readScope({ prefixes, keys: [] }, work)).records];
+}
+
+/**
+ * No file has leases. A key that kept one would expire, and the key of a lock that lost it would hold the lock for ever.
+ * @param {{ entries: Entry[], notes: string[], replaced: string[] }} file
  * @param {string} prefix
  * @param {boolean} replaces
  * @param {Work} work
  * @returns {Promise<import('./plan.js').Plan>}
  */
-async function planImport({ entries, notes }, prefix, replaces, work) {
-  const keys = entries.map(entry => prefix + atob(entry.key));
-  requireRights(keys);
-  const existing = await readKeys(keys, work);
-  const plan = planOf(keys.map((key, i) => {
-    const before = existing.get(key) ?? null;
-    return { key, before, after: { value: atob(entries[i].value ?? ''), lease: before?.lease ?? '' } };
-  }), notes);
-  return replaces ? plan : leaveOut(plan, change => change.before !== null, 'they exist with another value');
+async function planImport({ entries, notes, replaced }, prefix, replaces, work) {
+  const wanted = new Map(entries.map(entry => [prefix + atob(entry.key), atob(entry.value ?? '')]));
+  requireRights([...wanted.keys()]);
+  const existing = await readKeys([...wanted.keys()], work);
+  const surplus = replaces ? (await readReplaced(replaced.map(name => prefix + atob(name)), work)).filter(one => !wanted.has(one.key)) : [];
+  const plan = planOf([
+    ...[...wanted].map(([key, value]) => ({ key, before: existing.get(key) ?? null, after: { value, lease: '' } })),
+    ...surplus.map(before => ({ key: before.key, before, after: null })),
+  ], notes);
+  if (!replaces) return leaveOut(plan, change => change.before !== null, 'they exist, and differ from the file');
+  return leaveOut(plan, ({ before, after }) => before !== null && (isLockKey(before) || (!after && isProtectionKey(before))),
+    'they belong to locks, elections or Data Protection');
 }
 
 /** @returns {void} */

@@ -28,6 +28,9 @@ const atOnce = 4;
 /** @type {(id: string) => string} */
 export const hex = id => BigInt(id).toString(16);
 
+/** @type {(stored: { key: string, lease: string }) => boolean} Whether a key belongs to a lock, an election or a semaphore, as in LockKey.cs. */
+export const isLockKey = ({ key, lease }) => lease !== '' && (key.endsWith(`/${hex(lease)}`) || /\/(read|write|tickets)\/\d{17,}$/.test(key));
+
 /**
  * @template T, R
  * @param {T[]} items

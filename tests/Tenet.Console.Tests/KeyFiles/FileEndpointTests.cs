@@ -10,7 +10,7 @@ namespace Tenet.WebConsole.Tests.KeyFiles;
 /// <summary>How the page reads and writes files, without a browser.</summary>
 public sealed class FileEndpointTests : IDisposable
 {
-    private const string Entry = """200 {"entries":[{"key":"YQ==","value":"Yg==","line":1}],"notes":[]}""";
+    private const string Entry = """200 {"entries":[{"key":"YQ==","value":"Yg==","line":1}],"notes":[],"replaced":[]}""";
 
     private readonly HttpClient _http = new();
 

@@ -68,7 +68,7 @@ public sealed class ForeignFileTests
     [InlineData(Consul, "-", "shop/port→8080|shop/none→|shop/full/→\0", "consul kv export.*Folders.*1, the first in line 2.*flags.*1, the first in line 3")]
     [InlineData(WithNames, "-", "APP_NAME→My shop|APP_KEY→|PASSWORD→${APP_NAME}|MAIL_FROM_NAME→My shop|TITLE→My shop: 5$|URL→db://${APP_NAME}\n", "is replaced.*4, the first in line 5")]
     [InlineData("[]", "consul.json", "", "consul kv export")]
-    [InlineData(Settings, "-", "A/B/C→1.10|A/text→base64:/w==|List/0→True|List/2→", "as .NET reads.*colon.*True.*Nulls.*2, the first in line 2")]
+    [InlineData(Settings, "-", "A/B/C→1.10|A/text→base64:/w==|List/0→True|List/2→", "as .NET reads.*colon.*True.*Nulls.*Empty sections.*1, the first in line 2")]
     [InlineData("""{"A": 1, "B": null}""", "appsettings.Development.json", "A→1", "as .NET reads")]
     [InlineData("""{"A:B": true, "a:b": {"base64": "AA=="}}""", "appsettings.json", "A:B→true|a:b→\0", "plain mapping")]
     [InlineData("A: b=c", ".env", "A→b=c", "^$")]
@@ -126,14 +126,16 @@ public sealed class ForeignFileTests
     public void Names_that_double_a_value_in_each_line_are_bounded()
     {
         string text = "A0=x\n" + string.Concat(Enumerable.Range(1, 60).Select(static i => $"A{i}=${{A{i - 1}}}${{A{i - 1}}}\n"));
-        Assert.StartsWith("line 21: Replacing ${NAME} adds more than 1 MiB", Assert.Throws<KeyFileException>(() => Read(text, ".env")).Message);
+        Assert.Matches("^line 20: .* larger than 1 MiB", Assert.Throws<KeyFileException>(() => Read(text, ".env")).Message);
+        KeyFileException refusal = Assert.Throws<KeyFileException>(() => KeyFileReader.Read(Encoding.UTF8.GetBytes(text), ".env", new(512 << 20, 1000, "")));
+        Assert.StartsWith("line 25: Replacing ${NAME} adds more than 16 MiB", refusal.Message);
     }
 
     [Fact]
     public void Depth_and_joined_names_are_bounded()
     {
         string nulls = string.Join(',', Enumerable.Repeat("null", 900));
-        Assert.Contains("The joined names", Assert.Throws<KeyFileException>(() => Read($"{{\"{new string('n', 10_000)}\": [{nulls}]}}", "-")).Message);
+        Assert.Contains("joined names written out", Assert.Throws<KeyFileException>(() => Read($"{{\"{new string('n', 10_000)}\": [{nulls}]}}", "-")).Message);
         Assert.Contains("more than 1,000 keys", Assert.Throws<KeyFileException>(() => Read($"{{\"n\": [{nulls},{nulls}]}}", "-")).Message);
         Assert.Contains("depth", Assert.Throws<KeyFileException>(() => Read("{\"n\": " + new string('[', 100_000), "-")).Message);
     }

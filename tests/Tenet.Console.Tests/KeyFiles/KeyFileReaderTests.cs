@@ -115,8 +115,25 @@ public sealed class KeyFileReaderTests
         Assert.Equal(1000, Read(Lines(1000, "v")).Entries.Count);
         Assert.Equal("The file has more than 1,000 keys. Split it.", Assert.Throws<KeyFileException>(() => Read(Lines(1001, "v"))).Message);
         Assert.Equal("The file is larger than 1 MiB. Split it.", RefusalOf(new byte[(1 << 20) + 1]).Message);
-        Assert.StartsWith("line 21: Aliases make", Assert.Throws<KeyFileException>(() => Read($"a: &a {new string('x', 100_000)}\n{Lines(900, "*a")}")).Message);
+        Assert.StartsWith("line 11: With aliases", Assert.Throws<KeyFileException>(() => Read($"a: &a {new string('x', 100_000)}\n{Lines(900, "*a")}")).Message);
         Assert.StartsWith("line 1: The depth of sections and lists is more than 64.", Assert.Throws<KeyFileException>(() => Read("a: " + new string('[', 1_000_000))).Message);
+    }
+
+    [Theory]
+    [InlineData("a: &a LONG\n", "k#: *a\n", "")]
+    [InlineData("a: &a LONG\nb:\n", "- *a\n", "")]
+    [InlineData("? LONG\n:\n", "  k#: 1\n", "")]
+    [InlineData("{\"LONG\": [", "null,", "1]}")]
+    public void A_small_file_that_expands_beyond_the_limit_is_refused_before_it_takes_the_memory(string start, string repeated, string end)
+    {
+        IEnumerable<string> middle = Enumerable.Range(0, 30_000).Select(i => repeated.Replace("#", $"{i}", StringComparison.Ordinal));
+        byte[] file = Encoding.UTF8.GetBytes(start.Replace("LONG", new string('x', 100_000), StringComparison.Ordinal) + string.Concat(middle) + end);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+
+        KeyFileException refusal = Assert.Throws<KeyFileException>(() => KeyFileReader.Read(file, "", new(512 << 20, 5_000_000, "")));
+
+        Assert.Contains("larger than 512 MiB", refusal.Message);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 << 20);
     }
 
     private static KeyFile Read(string file, string name = "", MarkMeaning meaning = MarkMeaning.Unknown) =>

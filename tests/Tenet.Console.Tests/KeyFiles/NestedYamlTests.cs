@@ -47,8 +47,8 @@ public sealed class NestedYamlTests
         Assert.Equal(Expected, Shown(Read(fromWindows, name)));
         Assert.Equal(Expected, Shown(KeyFileReader.Read(Encoding.Unicode.GetBytes(fromWindows), name, KeyFileFormatTests.Limits)));
         Assert.Matches("nested YAML.*True.*Nulls.*1, the first in line 10", string.Join(' ', Read(fromWindows, name).Notes));
-        Assert.Equal(Read(AsJson, name).Arrays, Read(Settings, name).Arrays);
-        Assert.NotEmpty(Read(Settings, name).Arrays);
+        Assert.Equal(Read(AsJson, name).Replaced, Read(Settings, name).Replaced);
+        Assert.Equal(["db/password", "hosts"], Read(Settings, name).Replaced.Select(Encoding.UTF8.GetString));
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class NestedYamlTests
         Assert.StartsWith("line 65: The depth", Refusal(Levels(100, "[*]")));
         Assert.StartsWith("line 6: Aliases repeat more than 100,000 values", Refusal(Levels(9, "[*, *, *, *, *, *, *, *, *]")));
         Assert.Contains("more than 2,000 values and sections", Refusal($"a: [{string.Join(',', Enumerable.Repeat("[[1]]", 900))}]"));
-        Assert.Contains("Aliases make the values larger", Refusal($"a: &a {new string('x', 100_000)}\nb: [{string.Join(',', Enumerable.Repeat("*a", 900))}]"));
+        Assert.Contains("the keys and values are larger", Refusal($"a: &a {new string('x', 100_000)}\nb: [{string.Join(',', Enumerable.Repeat("*a", 900))}]"));
     }
 
     private static KeyFile Read(string text, string name = "a.yaml") => KeyFileReader.Read(Encoding.UTF8.GetBytes(text), name, KeyFileFormatTests.Limits);

@@ -163,15 +163,16 @@ public sealed class ExportImportTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_key_keeps_its_lease()
+    public async Task No_lease_stays_on_an_imported_key_whether_its_value_changes_or_not()
     {
         string lease = await GrantAsync();
         await RunAsync("put", "a", "1", "--lease", lease);
         await RunAsync("put", "b", "1", "--lease", lease);
-        Assert.Contains("keep their lease, and expire with it (1):\n  b\n", (await TryAsync("a: 1\nb: 2", "import", "-", "--yes")).Out);
-        Assert.Equal("a\n1\nb\n2\n", await AllAsync());
+        Assert.Equal(7, (await TryAsync("a: 1", "import", "-", "--check")).ExitCode);
+        Assert.Contains("Nothing to write", (await TryAsync("a: 1\nb: 2", "import", "-", "--only-new")).Out);
+        Assert.Contains("lose their lease, and then never expire (2):\n  a\n  b\n", (await TryAsync("a: 1\nb: 2", "import", "-", "--yes")).Out);
         await RunAsync("lease", "revoke", lease);
-        Assert.Equal("", await AllAsync());
+        Assert.Equal("a\n1\nb\n2\n", await AllAsync());
     }
 
     [Fact]

@@ -1,8 +1,10 @@
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Tenet.Client;
+using Tenet.CommandLine;
 using Tenet.Ctl.Tests.Undoing;
 using Tenet.Extensions.Configuration;
+using Tenet.Protocol.Authpb;
 
 namespace Tenet.Ctl.Tests.Files;
 
@@ -35,7 +37,7 @@ public sealed class PruneTests : IAsyncLifetime
         (await ImportAsync(After, "--prefix /app/ --prune --check")).Says(7, "3 to delete");
         Assert.Equal(before, await _stage.KeysAsync());
 
-        ToolRun run = (await ImportAsync(After, "--prefix /app/ --prune -y")).Says(0, "      - 5\n      + 7\n", "delete  /app/Admins/2\n", "Data Protection (2)");
+        ToolRun run = (await ImportAsync(After, "--prefix /app/ --prune --values -y")).Says(0, "      - 5\n      + 7\n", "delete  /app/Admins/2\n", "Data Protection (2)");
 
         Assert.Equal(["/app/Admins/2=eve", "/app/Discount=5", "/app/Hosts/0/Port=1", "/app/Old=x"], before.Except(await _stage.KeysAsync()));
         Assert.Equal(["/app/Discount=7", "/app/New=y"], (await _stage.KeysAsync()).Except(before));
@@ -52,7 +54,7 @@ public sealed class PruneTests : IAsyncLifetime
         await _stage.PutAsync("/app/gone", "x", lease: 1);
         await _stage.PutAsync("/app/same", "x", lease: 1);
 
-        ToolRun run = (await ImportAsync("same: x\n", "--prefix /app/ --prune -y")).Says(0, "a registration (1):\n  /app/gone\n", "expire with it (1):\n  /app/same\n");
+        ToolRun run = (await ImportAsync("same: x\n", "--prefix /app/ --prune -y")).Says(0, "a registration (1):\n  /app/gone\n", "never expire (1):\n  /app/same\n");
 
         Assert.DoesNotContain("Kept", run.Out, StringComparison.Ordinal);
     }
@@ -94,23 +96,92 @@ public sealed class PruneTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_the_flag_nothing_is_deleted_and_what_is_left_of_arrays_is_named()
+    public async Task Without_the_flag_only_what_is_left_of_arrays_is_deleted_and_the_undo_brings_it_back()
     {
-        Assert.DoesNotContain("rray", (await ImportAsync(Before, "--prefix /app/ -y")).Says(0).Error, StringComparison.Ordinal);
+        await ImportAsync(Before, "--prefix /app/ -y");
+        string[] before = await _stage.KeysAsync();
+        (await ImportAsync("Admins: [ann, bob]\n", "--prefix /app/ --check")).Says(7, "delete  /app/Admins/2\n");
+        (await ImportAsync("Admins: [ann, bob]\n", "--prefix /app/ --only-new -y")).Says(0, "Nothing to write");
 
-        (await ImportAsync(After, "--prefix /app/ -y")).Says(0, "--prune deletes them (2):\n  /app/Admins/2\n  /app/Hosts/0/Port\n", "deleted 0");
+        ToolRun run = (await ImportAsync(After, "--prefix /app/ -y")).Says(0, "deleted 2");
 
-        (await ImportAsync(After, "--prefix /app/ --check")).Says(7, "/app/Admins/2");
-        (await ImportAsync("Admins:\nHosts: [{Name: a, Port: 1}]\n", "--prefix /app/ --check")).Says(7, "/app/Admins/0");
+        Assert.Equal(["/app/Admins/0=ann", "/app/Admins/1=bob", "/app/Discount=7", "/app/Hosts/0/Name=a", "/app/New=y", "/app/Old=x"], await _stage.KeysAsync());
+        (await ImportAsync(After, "--prefix /app/ --check")).Says(0);
+        (await Stage.RunAsync([.. run.Undo, "-y"])).Says(0);
+        Assert.Equal(before, await _stage.KeysAsync());
     }
 
     [Theory]
-    [InlineData("--dry-run", false)]
-    [InlineData("--dry-run --values", true)]
-    [InlineData("--dry-run --prune --values=false", false)]
-    [InlineData("--dry-run --prune -w json", false)]
-    public async Task Values_are_shown_only_as_asked(string flags, bool isShown) =>
-        Assert.Equal(isShown, (await ImportAsync("Password: hidden\n", $"--prefix /app/ {flags}")).Says(0).Out.Contains("hidden", StringComparison.Ordinal));
+    [InlineData("S: {A: null}", "")]
+    [InlineData("S:\n  A:\n", "")]
+    [InlineData("S: {A: []}", "/app/S/A=")]
+    [InlineData("S: {A: [x]}", "/app/S/A/0=x")]
+    [InlineData("S: {A: [null, {}]}", "")]
+    [InlineData("S: {A: [x], 'A:B': null, 'A:1': [y]}", "/app/S/A/0=x /app/S/A/1/0=y")]
+    [InlineData("S: {A: {}}", "/app/S/A=old /app/S/A/0=old /app/S/A/B/C=old")]
+    public async Task An_array_or_a_null_replaces_its_name_and_all_below_it_but_no_neighbour(string file, string left)
+    {
+        string[] neighbours = ["/app/S/A-=old", "/app/S/A0=old", "/app/S/B=old"];
+        foreach (string key in (string[])["A", "A/0", "A/B/C", "A-", "A0", "B"])
+            await _stage.PutAsync($"/app/S/{key}", "old");
+        string[] before = await _stage.KeysAsync();
+
+        ToolRun run = (await ImportAsync(file, "--prefix /app/ -y")).Says(0);
+
+        Assert.Equal(neighbours.Concat(left.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToHashSet(), [.. await _stage.KeysAsync()]);
+        if (run.Out.Contains("To undo", StringComparison.Ordinal))
+            (await Stage.RunAsync([.. run.Undo, "-y"])).Says(0);
+        Assert.Equal(before, await _stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_held_lock_is_neither_deleted_by_a_null_nor_robbed_of_its_lease()
+    {
+        await _stage.GrantAsync(10);
+        await _stage.PutAsync("/app/locks/report/a", "", lease: 10);
+
+        (await ImportAsync("app: {locks: null}", "--prefix / -y")).Says(0, "belong to locks", "Nothing to write");
+        (await ImportAsync("/app/locks/report/a: ''", "-y")).Says(0, "belong to locks", "Nothing to write");
+    }
+
+    [Theory]
+    [InlineData("Hosts/")]
+    [InlineData("Hosts")]
+    public async Task An_array_never_replaces_the_whole_prefix(string stripped)
+    {
+        await _stage.PutAsync("/other", "kept");
+
+        (await ImportAsync("Hosts: [a]", $"--strip-prefix {stripped} -y")).Says(3, "leaves nothing of the name");
+
+        Assert.Equal(["/other=kept"], await _stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_user_who_cannot_see_what_a_null_replaces_writes_nothing()
+    {
+        await Undoing.Users.EnableAsync(_stage.Client, ("writer", Permission.Types.Type.Readwrite));
+
+        (await ImportAsync("a: {x: 1}\nb: null", "--prefix / -y --user writer:password")).Says(1, "must be allowed to read those. Nothing was written");
+    }
+
+    [Theory]
+    [InlineData("--prune", false, false)]
+    [InlineData("--prune", true, true)]
+    [InlineData("", true, false)]
+    [InlineData("--values", false, true)]
+    [InlineData("--prune --values=false", true, false)]
+    [InlineData("--prune -w json", true, false)]
+    public async Task Values_are_shown_only_to_a_terminal_or_as_asked(string flags, bool isTerminal, bool isShown)
+    {
+        await _stage.PutAsync("/app/Password", "old-secret");
+        await File.WriteAllTextAsync(_directory["a.yaml"], "Password: new-secret\n");
+        using MemoryStream answer = new("y\n"u8.ToArray()), printed = new();
+        string[] words = $"--endpoints={_stage.Endpoint} --command-timeout=30s import {_directory["a.yaml"]} --prefix /app/ {flags}".TrimEnd().Split(' ');
+
+        Assert.Equal(0, await CommandTree.Create().RunAsync(words, new CommandConsole(answer, printed, printed) { InputIsTerminal = true, OutputIsTerminal = isTerminal }));
+
+        Assert.Equal(isShown, Encoding.UTF8.GetString(printed.ToArray()).Contains("-secret", StringComparison.Ordinal));
+    }
 
     [Theory]
     [InlineData("--prune", "--prune needs --prefix")]
