@@ -38,7 +38,7 @@ public sealed class HistoryViewTests(Browser browser)
         await window.PictureAsync("log-mass-deletion");
         await window.AcceptAsync("1,199 to create, 1 left out", "Undo");
         await root.HoldsAsync(["""/app/config={"db":"staging","pool":20}""", .. Enumerable.Range(0, 1200).Select(i => $"/app/orders/{i:0000}={(i == 7 ? "newer" : i)}")]);
-        await Expect(Rows(window).First).ToContainTextAsync("rootcreated 47 keys");
+        await Expect(Rows(window).First).ToContainTextAsync("rootcreated 1,199 keys");
 
         await window.Page.GetByRole(AriaRole.Link, new() { Name = "alice" }).First.ClickAsync();
         await window.Button("Undo all 2 listed…").ClickAsync();

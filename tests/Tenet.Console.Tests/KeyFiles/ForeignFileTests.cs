@@ -68,7 +68,7 @@ public sealed class ForeignFileTests
     [InlineData(Consul, "-", "shop/port→8080|shop/none→|shop/full/→\0", "consul kv export.*Folders.*1, the first in line 2.*flags.*1, the first in line 3")]
     [InlineData(WithNames, "-", "APP_NAME→My shop|APP_KEY→|PASSWORD→${APP_NAME}|MAIL_FROM_NAME→My shop|TITLE→My shop: 5$|URL→db://${APP_NAME}\n", "is replaced.*4, the first in line 5")]
     [InlineData("[]", "consul.json", "", "consul kv export")]
-    [InlineData(Settings, "-", "A/B/C→1.10|A/text→base64:/w==|List/0→True|List/2→", "as .NET reads.*colon.*True.*Nulls.*Empty sections.*1, the first in line 2")]
+    [InlineData(Settings, "-", "A/B/C→1.10|A/text→base64:/w==|List/0→True|List/2→", "as .NET reads.*colon.*True.*Nulls.*1, the first in line 2.*Empty sections.*1, the first in line 3")]
     [InlineData("""{"A": 1, "B": null}""", "appsettings.Development.json", "A→1", "as .NET reads")]
     [InlineData("""{"A:B": true, "a:b": {"base64": "AA=="}}""", "appsettings.json", "A:B→true|a:b→\0", "plain mapping")]
     [InlineData("A: b=c", ".env", "A→b=c", "^$")]

@@ -48,7 +48,7 @@ internal sealed class ArgumentTarget : ParserTarget
 
     private static Selection ReadSelection(byte[] body)
     {
-        using JsonDocument request = PageRequest.ReadAsync(new MemoryStream(body), bytesMax: 1 << 20, default).GetAwaiter().GetResult();
+        using JsonDocument request = PageRequest.ReadAsync(new MemoryStream(body), new(BodyBytesMax: 1 << 20, ChangesMax: 1000), default).GetAwaiter().GetResult();
         return new PageRequest(request.RootElement).Selection();
     }
 

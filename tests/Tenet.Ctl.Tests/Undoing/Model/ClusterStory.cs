@@ -148,7 +148,7 @@ internal sealed class ClusterStory(TlsCluster cluster, int seed)
         Dictionary<string, Content?> wanted = State;
         Dictionary<string, string> file = Keys.Where(static key => key != "/a/1" && key != "/q/5").ToDictionary(static key => key, _ => $"file{_serial++}");
         foreach ((string key, string value) in file)
-            wanted[key] = new(value, wanted[key]?.Lease ?? 0);
+            wanted[key] = new(value, 0);
         await File.WriteAllTextAsync(cluster.PathOf("keys.json"), JsonSerializer.Serialize(file));
         await RunAndUndoAsync("an import", $"import {cluster.PathOf("keys.json")} --yes", wanted);
     }
