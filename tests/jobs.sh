@@ -205,6 +205,7 @@ long kube-apiserver   90s  project=Interop needs='native etcd field' tests=.Issu
 long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.Real_programs
 long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
+long rewind           90s  project=Interop needs='native etcd field' tests=.RewindTests.
 
 area failover "$core"/Consensus src/Tenet.Client/Routing "$interop"/Failover
 counters='tests/clients/writer tests/clients/writer.sh tests/clients/common.sh'

@@ -37,7 +37,7 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
             written = (await calls.StatusAsync(MaxWait))!.Header.Revision;
         });
 
-        long restored = Restore(With, "restored from the archive in", tenet.Utility, ["backup", "restore", .. flags, "--initial-cluster-token", "restored"]);
+        long restored = Restore(With, "restored from the archive in", tenet.Utility, ["backup", "restore", .. flags, "--bump-revision=0", "--initial-cluster-token", "restored"]);
         Restore(Without, "restored from a snapshot file by etcdutl in", etcd.Utility, ["snapshot", "restore", snapshot]);
         _table.Add(With, "writes lost, in seconds of writing", "s", (written - restored) / (double)PutsPerSecond, 0, moreIsBetter: false);
         _table.Add(Without, "size of the snapshot file", "MB", new FileInfo(snapshot).Length / 1e6, 0, moreIsBetter: false);

@@ -26,9 +26,6 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     private readonly Lock _lock = new();
     private readonly Backoff _restarts = new(TimeProvider.System, FirstPause, PauseMax);
     private readonly AuditLog? _audit = options.Audit is { } audit ? new(audit, options.Name, log) : null;
-
-    /// <summary>The options of a restart. To force a new cluster again would split the one that has grown from this member since.</summary>
-    private readonly TenetOptions _restart = options with { Member = options.Member with { ForceNewCluster = false } };
     private volatile MemberRun? _current;
     private volatile bool _isRestarting;
     private Task _supervising = Task.CompletedTask;
@@ -53,7 +50,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         {
             // The log learns its level before the first line.
             await FlushAsync();
-            _current = await StartUntilServingAsync(options, cancellation);
+            _current = await StartUntilServingAsync(cancellation);
         }
         catch
         {
@@ -140,21 +137,21 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
             if (Stopwatch.GetElapsedTime(servedAt) > Settled)
                 _restarts.Reset();
             await PauseAsync(why, TimeSpan.Zero, _stopping.Token);
-            _current = await StartUntilServingAsync(_restart, _stopping.Token);
+            _current = await StartUntilServingAsync(_stopping.Token);
             _isRestarting = false;
         }
     }
 
-    private async Task<MemberRun> StartUntilServingAsync(TenetOptions first, CancellationToken cancellation)
+    private async Task<MemberRun> StartUntilServingAsync(CancellationToken cancellation)
     {
         Stopwatch healing = new();
-        for (TenetOptions next = first; ; next = _restart)
+        while (true)
         {
             long startedAt = Stopwatch.GetTimestamp();
             TimeSpan silence = healing.IsRunning || _isRestarting ? TimeSpan.Zero : WaitingPages.UsualStart;
             try
             {
-                return await MemberRun.StartAsync(next, log, options.AuditLog ?? _audit, healing.Elapsed, silence, cancellation);
+                return await MemberRun.StartAsync(options, log, options.AuditLog ?? _audit, healing.Elapsed, silence, cancellation);
             }
             catch (MemberStartException waits) when (waits.HealsOnNextStart)
             {
@@ -172,7 +169,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         log.Warn("the member starts again, to go on with its healing", new("in", left), new("reason", why));
         cancellation.ThrowIfCancellationRequested();
         if (left > TimeSpan.Zero)
-            await WaitingPages.PauseAsync(_restart, why, left, cancellation);
+            await WaitingPages.PauseAsync(options, why, left, cancellation);
         _restarts.Wait();
     }
 }

@@ -96,16 +96,18 @@ public sealed class BackupCommandTests
     public async Task A_member_of_several_is_restored_to_an_index()
     {
         ToolRun run = await Run("restore", "--data-dir=/new", Token, "--initial-cluster=default=http://localhost:2380,b=http://127.0.0.2:2380", "--to-index=100");
-        Assert.Equal((0, "restored revision 97 of 2026-01-01T00:04:00.000Z to /new\n"), (run.ExitCode, run.Output));
+        Assert.Equal(0, run.ExitCode);
+        Assert.Matches("^restored revision 97 of 2026-01-01T00:04:00.000Z to /new\nthe cluster [0-9a-f]+ begins at revision 1000000097\n$", run.Output);
     }
 
     [Fact]
     public async Task A_data_directory_is_restored_with_its_missing_parents()
     {
         ToolRun run = await Run("restore", "--data-dir", "/new/place", "--to-revision", "50", Token);
-        Assert.Equal((0, "restored revision 50 of 2026-01-01T00:03:00.000Z to /new/place\n"), (run.ExitCode, run.Output));
+        Assert.Equal(0, run.ExitCode);
+        Assert.Matches("^restored revision 50 of 2026-01-01T00:03:00.000Z to /new/place\nthe cluster [0-9a-f]+ begins at revision 1000000050\n$", run.Output);
         Assert.Equal(["member"], _files.List("/new/place"));
-        Assert.Contains(", 50, ", (await ToolRun.Of(_files, "hashkv", "/new/place/member/snap/db")).Output, StringComparison.Ordinal);
+        Assert.Contains(", 1000000050, 1000000050", (await ToolRun.Of(_files, "hashkv", "/new/place/member/snap/db")).Output, StringComparison.Ordinal);
     }
 
     [Theory]

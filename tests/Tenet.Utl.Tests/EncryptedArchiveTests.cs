@@ -29,9 +29,9 @@ public sealed class EncryptedArchiveTests
     public async Task A_restore_finds_its_timeline_and_has_the_hash_of_the_original(string target, string hashAndRevisions)
     {
         using TemporaryDirectory directory = new();
-        ToolRun restore = await Run("restore", target, "--data-dir", directory["data"], "--initial-cluster-token=restored-2");
+        ToolRun restore = await Run("restore", target, "--bump-revision=0", "--data-dir", directory["data"], "--initial-cluster-token=restored-2");
         Assert.True(restore.ExitCode == 0, restore.Errors);
-        Assert.Contains("--bump-revision 1000000000 --mark-compacted", restore.Errors, StringComparison.Ordinal);
+        Assert.Contains("leave --bump-revision out", restore.Errors, StringComparison.Ordinal);
         Assert.StartsWith(hashAndRevisions, (await ToolRun.Of(OsFileSystem.Instance, "hashkv", directory["data/member/snap/db"])).Output, StringComparison.Ordinal);
     }
 

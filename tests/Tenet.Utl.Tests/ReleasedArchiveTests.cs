@@ -21,7 +21,7 @@ public sealed class ReleasedArchiveTests
     public async Task A_restore_has_the_hash_of_the_original(string target, string hashAndRevision)
     {
         using TemporaryDirectory directory = new();
-        ToolRun restore = await Run("restore", target, "--data-dir", directory["data"], "--initial-cluster-token=restored-1");
+        ToolRun restore = await Run("restore", target, "--bump-revision=0", "--data-dir", directory["data"], "--initial-cluster-token=restored-1");
         Assert.True(restore.ExitCode == 0, restore.Errors);
         Assert.StartsWith(hashAndRevision, (await ToolRun.Of(OsFileSystem.Instance, "hashkv", directory["data/member/snap/db"])).Output, StringComparison.Ordinal);
     }

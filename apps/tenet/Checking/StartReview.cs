@@ -87,7 +87,7 @@ internal sealed class StartReview(MemberStart start, Remarks remarks) : ILog
         foreach (string note in StartWarnings.OfOldFlags(_flags).Concat(_flags.Notes))
             remarks.Note(note);
         if (_flags.Switch("force-new-cluster"))
-            remarks.Obstacle("--force-new-cluster is set, so a restart would split this member from its cluster. Remove it");
+            remarks.Obstacle("--force-new-cluster is set, so Tenet's first start would be refused, or would split this member from its cluster. Remove it");
         if (!isWhole || refusals.Count > 0)
             return;
         JudgeDirectory(FlagOptions.Read(_flags).Member.DataDirectory);

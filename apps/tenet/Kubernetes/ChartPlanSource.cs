@@ -101,7 +101,7 @@ internal sealed class ChartPlanSource(KubernetesApi api, PlannedMember self, boo
     private RestoreRequest RequestOf(ChartRestore restore)
     {
         ulong replaces = restore.Replaces.Length == 0 ? 0 : IdIn(PlanName, restore.Replaces);
-        return restore.Snapshot.Length == 0 ? new ArchiveRequest(restore.Time, replaces) : new SnapshotRequest(restore.Snapshot, restore.BumpRevision, replaces);
+        return restore.Snapshot.Length == 0 ? new ArchiveRequest(restore.Time, replaces) : new SnapshotRequest(restore.Snapshot, restore.BumpRevision == 0 ? null : restore.BumpRevision, replaces);
     }
 
     private async Task<IReadOnlyList<PlannedUser>> UsersAsync(string plan, ChartUser[] listed, CancellationToken cancellation)

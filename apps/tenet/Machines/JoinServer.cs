@@ -41,21 +41,6 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
         await JoinProtocol.WriteAsync(stream, response, cancellation);
     }
 
-    private bool WouldForceAgain()
-    {
-        FlagValues values = new() { AreFromFile = true };
-        try
-        {
-            ConfigurationFile.Read(machine.Files[Path.Combine("..", MachineLayout.Configuration)], values);
-            return values.Switch("force-new-cluster");
-        }
-        catch (FlagsRefusedException)
-        {
-            // The member is configured in another way.
-            return false;
-        }
-    }
-
     private SslServerAuthenticationOptions Options() => new()
     {
         ServerCertificateContext = JoinProtocol.PairOf(machine.Files),
@@ -72,8 +57,6 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
     {
         if (machine.Connected is not { } member)
             return Refuse(join, AuditLog.Failed, "this member is starting, or the cluster has no quorum", isTransient: true);
-        if (WouldForceAgain())
-            return Refuse(join, AuditLog.Failed, "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out", isTransient: false);
         try
         {
             ClusterRecord record = await member.Machines.AdmitAsync(request, () => AnnounceAsync(join), cancellation);

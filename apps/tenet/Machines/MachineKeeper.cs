@@ -104,7 +104,11 @@ internal sealed class MachineKeeper : IAsyncDisposable
     /// <summary>The machines that <c>force-new-cluster</c> has dropped may come back with a quorum of their own, as after a restore.</summary>
     private void NoteForcing(Member member)
     {
-        if (!_machine.Options.Member.ForceNewCluster || !member.Addresses.IsAlone || _machine.Record is not { Machines.Count: > 1 } record)
+        if (!_machine.Options.Member.ForceNewCluster || !member.Addresses.IsAlone || _machine.Record is not { } record)
+            return;
+
+        // With a flag that was left in, a machine that is still to join is no sign of a forcing.
+        if (record.Machines.Count(static one => one.AwaitedUntil == 0 || one.WasAdded) <= 1)
             return;
         RecordedSuccession succession = new() { ClusterId = _machine.Process, TimeMillis = _clock.GetUtcNow().ToUnixTimeMilliseconds() };
         _machine.Keep(new ClusterRecord(Successions.After(record, _machine.Entry(record.Ca), succession)) { Tokens = { record.Tokens } });

@@ -84,7 +84,7 @@ internal sealed class Founding(Installation installation, RestoreFlags source, A
             await using DurableFile copy = new(OsFileSystem.Instance, given);
             await snapshot.CopyToAsync(copy, cancellation);
             copy.Finish();
-            await new SnapshotRequest(given, RestoreFlags.SnapshotBump, Replaces: 0).BuildAsync(_alone, _environment);
+            await new SnapshotRequest(given, RevisionBump: null, Replaces: 0).BuildAsync(_alone, _environment);
             _earlier = IsCopy ? null : await ReplacedAsync(null);
             return;
         }

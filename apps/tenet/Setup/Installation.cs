@@ -4,6 +4,7 @@ using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Server;
+using Tenet.Server.Startup;
 
 namespace Tenet.App.Setup;
 
@@ -333,7 +334,8 @@ internal sealed class Installation : IDisposable
             return;
         Evidence evidence = null!;
         IEnumerable<string> urls = record.Machines.Select(static machine => machine.PeerUrl);
-        await AsMemberAsync(async () => evidence = await new Inquiry(Machine, record, TimeProvider.System, cancellation).GatherAsync(urls, [], Verdict.Member));
+        Inquiry inquiry = new(Machine, record, TimeProvider.System, cancellation) { WouldForce = new ForcingOrder(Machine.Options.Member, OsFileSystem.Instance).IsOpen };
+        await AsMemberAsync(async () => evidence = await inquiry.GatherAsync(urls, [], Verdict.Member));
         if (VerdictRule.Of(evidence) is { Standing: Standing.Refused } verdict)
             throw new IOException($"nothing was changed, because {verdict.Reason}");
     }

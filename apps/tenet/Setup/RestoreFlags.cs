@@ -7,9 +7,6 @@ namespace Tenet.App.Setup;
 /// <summary>The flags of <c>init</c> that say where the cluster's data and key come from.</summary>
 internal sealed class RestoreFlags(FlagSet flags)
 {
-    /// <summary>etcd's advice: clients may have seen revisions that a snapshot does not have.</summary>
-    public const ulong SnapshotBump = 1_000_000_000;
-
     private readonly Flag<string> _keyFile = flags.Text("backup-key-file", "", "file with the key of the archive and of the CA, as it was kept (default: a new key)");
     private readonly Flag<string> _moment = flags.Text("restore", "", "make the cluster from the archive: latest, a time, a revision or a point");
     private readonly Flag<string> _from = flags.Text("restore-from", "", "with --restore: archive that is only read. --backup-url is then an empty archive for the new cluster, or none");

@@ -15,7 +15,7 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
 {
     private readonly RestoreFlags _member = new(command);
     private readonly Flag<string> _to = command.Flags.Text(
-        "to", "", "Point, revision, time or duration to restore, or latest. The revision is bumped and marked compacted, and the cluster gets a new ID");
+        "to", "", "Point, revision, time or duration to restore, or latest. The cluster gets a new ID");
 
     private readonly Flag<long> _revision = command.Flags.Integer("to-revision", 0, "Revision to restore; 0 for the latest");
     private readonly Flag<string> _time = command.Flags.Text("to-time", "", "Time to restore, such as 2026-12-24T18:00:00Z, or 10m for ten minutes ago");
@@ -83,7 +83,7 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
             await _member.RunAsync(flags.Files, invocation, progress, database, skipHashCheck: true, origin, token);
             return origin;
         });
-        Print(invocation, restored, isAutomatic);
+        Print(invocation, restored);
         return ExitCode.Success;
     });
 
@@ -100,11 +100,11 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
     private TimelineOrigin BuildAsGiven(ArchiveReader archive, MomentResolver resolver, PastMoment? moment)
     {
         ArchiveTarget target = new(_revision.Value == 0 ? null : _revision.Value, moment?.Time, _index.Value == 0 ? null : (ulong)_index.Value);
-        RestorePlan plan = new(archive, resolver, target, HexId.Text(_member.Cluster(_member.Token).ClusterId), _member.Members, _member.RevisionBump ?? 0);
+        RestorePlan plan = new(archive, resolver, target, HexId.Text(_member.Cluster(_member.Token).ClusterId), _member.Members, _member.RevisionBump);
         return plan.Confirm(resolver.Build(plan.Source, target).State, DateTimeOffset.UtcNow, archive.Log);
     }
 
-    private void Print(Invocation invocation, TimelineOrigin restored, bool isAutomatic)
+    private void Print(Invocation invocation, TimelineOrigin restored)
     {
         BackupFlags.Tell(invocation, "point", ArchiveMoment.PointOf(restored.Parent, restored.Fork));
         if (flags.WantsJson)
@@ -121,7 +121,6 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
         }
 
         invocation.Console.Out.Line($"restored {restored.Fork} to {_member.DataDirectory}");
-        if (isAutomatic)
-            invocation.Console.Out.Line($"the cluster {restored.Cluster} begins at revision {restored.Fork.Revision + (long)restored.RevisionBump}");
+        invocation.Console.Out.Line($"the cluster {restored.Cluster} begins at revision {restored.Fork.Revision + (long)restored.RevisionBump}");
     }
 }

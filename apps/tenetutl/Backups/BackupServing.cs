@@ -72,7 +72,8 @@ internal static class BackupServing
         {
             using ProgressLine progress = new(invocation.Console);
             ArchivedState state = new MomentResolver(archive, database, progress).Build(target);
-            await new SnapshotRestore(files, OfflineCommands.Log(invocation), progress).RunAsync(new RestoreOptions { Snapshot = database, DataDirectory = data, SkipHashCheck = true });
+            RestoreOptions options = new() { Snapshot = database, DataDirectory = data, SkipHashCheck = true, RevisionBump = 0 };
+            await new SnapshotRestore(files, OfflineCommands.Log(invocation), progress).RunAsync(options);
             return state;
         });
 

@@ -18,7 +18,6 @@ public sealed class TenetServer : IHostedLifecycleService, IAsyncDisposable, IDi
     private volatile Func<ILog, TenetOptions> _options;
     private volatile ServerRun _run;
     private bool _isDisposed;
-    private Task? _forcing;
 
     // A host that calls the first step of its start or stop calls the last one too. The step in the middle then has nothing to do.
     private bool _hostStarts;
@@ -131,19 +130,9 @@ public sealed class TenetServer : IHostedLifecycleService, IAsyncDisposable, IDi
             if (restarts(_run))
                 _ = ResetAsync();
             ServerRun run = _run;
-            run.Begin(() => ReadOptions(run));
+            run.Begin(() => _options(_log));
             return run;
         }
-    }
-
-    /// <summary>To force a new cluster a second time would split the one that has grown from this member since. Runs never overlap.</summary>
-    private TenetOptions ReadOptions(ServerRun run)
-    {
-        TenetOptions options = _options(_log);
-        if (_forcing is { IsCompletedSuccessfully: true })
-            return options with { Member = options.Member with { ForceNewCluster = false } };
-        _forcing = options.Member.ForceNewCluster ? run.Started : null;
-        return options;
     }
 
     private async ValueTask<Stream> ConnectAsync(string endpoint, CancellationToken cancellation)

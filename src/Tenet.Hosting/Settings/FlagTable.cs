@@ -240,7 +240,7 @@ internal static class FlagTable
 
     private static Flag[] Unsafe() =>
     [
-        new("force-new-cluster", Switch, "false", "Turn this member into a new cluster with one member, keeping its data. For recovery after a lost quorum."),
+        new("force-new-cluster", Switch, "false", "Turn this member into a new cluster with one member, keeping its data. For recovery after a lost quorum. It acts once, and raises the revision."),
         new("unsafe-no-fsync", Switch, "false", "Never fsync files. A power failure then loses acknowledged writes."),
     ];
 

@@ -43,9 +43,7 @@ internal sealed class MomentRestore(ArchiveReader archive, MomentResolver resolv
 
     private TimelineOrigin Found(ArchivedState built)
     {
-        RevisionBump needed = new(archive.Timelines, built);
-        ulong bump = member.RevisionBump ?? needed.Enough;
-        needed.Check(bump, archive.Log);
+        ulong bump = new RevisionBump(archive.Timelines, built).Choose(member.RevisionBump, archive.Log);
         TimelineOrigin origin = new("", built.Timeline.Cluster, built.Timeline.Root, built.State, bump, DateTimeOffset.UtcNow);
         string cluster = ClusterOf(origin);
         if (archive.Timelines.Find(cluster) is not null)

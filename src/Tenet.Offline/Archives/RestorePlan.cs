@@ -5,7 +5,7 @@ using Tenet.Foundation.Logging;
 namespace Tenet.Offline.Archives;
 
 /// <summary>
-/// A restore whose token and bump the user gives. It is refused if it would mix the histories of two clusters, give the new members different states, or let
+/// A restore whose token the user gives. It is refused if it would mix the histories of two clusters, give the new members different states, or let
 /// the revision go back.
 /// </summary>
 /// <remarks>
@@ -16,7 +16,7 @@ internal sealed class RestorePlan
 {
     private readonly Timelines _others;
     private readonly string _cluster;
-    private readonly ulong _bump;
+    private readonly ulong? _bump;
     private readonly TimelineOrigin? _begun;
 
     /// <param name="archive">The archive.</param>
@@ -24,9 +24,9 @@ internal sealed class RestorePlan
     /// <param name="target">The wanted state.</param>
     /// <param name="cluster">The ID of the new cluster.</param>
     /// <param name="members">The number of its members.</param>
-    /// <param name="bump">The number that is added to the revision.</param>
+    /// <param name="bump">The number that is added to the revision; null for one that is enough.</param>
     /// <exception cref="CommandException">The restore is refused.</exception>
-    public RestorePlan(ArchiveReader archive, MomentResolver resolver, ArchiveTarget target, string cluster, int members, ulong bump)
+    public RestorePlan(ArchiveReader archive, MomentResolver resolver, ArchiveTarget target, string cluster, int members, ulong? bump)
     {
         if (members > 1 && target.Revision is null && target.Index is null)
             throw Refusal("all members must begin with the same state: give each member the same --to, such as --to latest");
@@ -36,7 +36,7 @@ internal sealed class RestorePlan
         Source = archive.NamedCluster.Length == 0 && _begun is not null
             ? _others.Find(_begun.Parent) ?? throw Taken()
             : resolver.Choose(_others, target);
-        if (_begun is not null && (_begun.Parent != Source.Cluster || _begun.RevisionBump != bump || !(target.Index == _begun.Fork.Index || target.Revision == _begun.Fork.Revision)))
+        if (_begun is not null && (_begun.Parent != Source.Cluster || _begun.RevisionBump != (bump ?? _begun.RevisionBump) || !(target.Index == _begun.Fork.Index || target.Revision == _begun.Fork.Revision)))
             throw Taken();
     }
 
@@ -49,15 +49,14 @@ internal sealed class RestorePlan
     {
         if (_begun is not null)
             return _begun.Fork.Index == state.Index ? _begun.AsRestored() : throw Taken();
-        new RevisionBump(_others, new ArchivedState(Source, state)).Check(_bump, log);
-        return new TimelineOrigin(_cluster, Source.Cluster, Source.Root, state, _bump, now);
+        return new TimelineOrigin(_cluster, Source.Cluster, Source.Root, state, new RevisionBump(_others, new ArchivedState(Source, state)).Choose(_bump, log), now);
     }
 
     private CommandException Taken() => Refusal(
         (_begun is null
             ? $"the new cluster would have the ID of an archived one, {_cluster}: "
-            : $"the archive has a cluster with the new one's ID, {_cluster}. For another member of it, give --cluster {_begun.Parent} --to-index {_begun.Fork.Index}"
-                + $"{(_begun.RevisionBump > 0 ? $" --bump-revision {_begun.RevisionBump} --mark-compacted" : " and no --bump-revision")}. For a new cluster, ")
+            : $"the archive has a cluster with the new one's ID, {_cluster}. For another member of it, give --cluster {_begun.Parent} --to-index {_begun.Fork.Index} and no --bump-revision. "
+                + "For a new cluster, ")
         + $"give it another --initial-cluster-token, such as restored-{_others.All.Count + 1}, or restore with --to, which needs none");
 
     private static CommandException Refusal(string message) => new(ExitCode.BadArguments, message);

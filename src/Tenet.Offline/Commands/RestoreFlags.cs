@@ -37,9 +37,9 @@ internal sealed class RestoreFlags
         _name = command.Flags.Text("name", DefaultName, "Human-readable name for this member");
         _mapBytes = command.Flags.Unsigned(
             "initial-memory-map-size", DefaultMapBytes, "Initial memory map size of the database in bytes. It uses the default value if not defined or defined to 0");
-        _bump = command.Flags.Unsigned("bump-revision", 0, "How much to increase the latest revision after restore");
+        _bump = command.Flags.Unsigned("bump-revision", 0, "How much to increase the latest revision after restore (a billion or more if none given). 0 keeps the history, for a copy that no client follows");
         _markCompacted = command.Flags.Switch(
-            "mark-compacted", false, "Mark the latest revision after restore as the point of scheduled compaction (required if --bump-revision > 0, disallowed otherwise)");
+            "mark-compacted", false, "Mark the latest revision after restore as the point of scheduled compaction (required if --bump-revision > 0, disallowed otherwise). A restore without both flags does it too");
     }
 
     /// <summary>The data directory to create.</summary>
@@ -70,7 +70,7 @@ internal sealed class RestoreFlags
     /// <exception cref="CommandException">The flags contradict each other.</exception>
     public void Check()
     {
-        if (_bump.Value > 0 != _markCompacted.Value)
+        if (_bump.IsGiven ? _bump.Value > 0 != _markCompacted.Value : _markCompacted.IsGiven)
             throw new CommandException(ExitCode.BadArguments, "--mark-compacted required if --revision-bump > 0");
     }
 
@@ -93,7 +93,7 @@ internal sealed class RestoreFlags
             SkipHashCheck = skipHashCheck,
             SourceWalDirectory = sourceWal,
             InitialMapBytes = _mapBytes.Value,
-            RevisionBump = origin?.RevisionBump ?? _bump.Value,
+            RevisionBump = origin?.RevisionBump ?? RevisionBump,
             Origin = origin,
             CleansUp = origin is not null,
         };

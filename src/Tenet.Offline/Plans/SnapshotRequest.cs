@@ -7,9 +7,9 @@ namespace Tenet.Offline.Plans;
 
 /// <summary>A request to make a cluster from a snapshot of etcd or Tenet.</summary>
 /// <param name="File">The snapshot.</param>
-/// <param name="RevisionBump">0 keeps the revisions and the history.</param>
+/// <param name="RevisionBump">Null lets the restore choose.</param>
 /// <param name="Replaces">The lost cluster; 0 if none is named.</param>
-internal sealed record SnapshotRequest(string File, ulong RevisionBump, ulong Replaces) : RestoreRequest(Replaces)
+internal sealed record SnapshotRequest(string File, ulong? RevisionBump, ulong Replaces) : RestoreRequest(Replaces)
 {
     public override bool IsFromArchive => false;
 
@@ -24,6 +24,7 @@ internal sealed record SnapshotRequest(string File, ulong RevisionBump, ulong Re
         InitialCluster = Server.Startup.InitialMap.Text(options.InitialCluster),
         InitialClusterToken = options.InitialClusterToken,
         AdvertisePeerUrls = string.Join(',', options.AdvertisePeerUrls),
+        Clock = environment.Clock,
         SegmentBytes = environment.WalSegmentBytes,
     };
 

@@ -2,7 +2,6 @@ using Tenet.Offline.Snapshots;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
-using Tenet.Server.Features.Archive;
 using Tenet.State.Auth;
 using Tenet.State.Mvcc;
 
@@ -21,7 +20,7 @@ internal sealed class DoubtfulReplay(MemberData data, Doubts doubts)
         foreach (Entry entry in log.Entries.Where(entry => data.Applier.IsNew(entry.Index)))
         {
             isCommitted &= log.IsCommitted(entry, data.Members.Current);
-            InternalRaftRequest request = ArchiveReplay.RequestOf(data, entry) ?? new();
+            InternalRaftRequest request = EntryReplay.RequestOf(data, entry) ?? new();
             KeyAccess access = new(request);
             doubts.OfUsers |= ChangesUsers(request) && (doubts.LacksUsers || !isCommitted);
             if (isCommitted)
@@ -42,12 +41,12 @@ internal sealed class DoubtfulReplay(MemberData data, Doubts doubts)
         if (!IsCertain(request, access))
         {
             Doubt(access);
-            ArchiveReplay.Apply(data, entry);
+            EntryReplay.Apply(data, entry);
             return;
         }
 
         (RequestOp Write, bool WasKnown)[] writes = [.. Chosen(request, access).Select(write => (write, IsKnown(KeySpan.Of(write))))];
-        if (ArchiveReplay.Apply(data, entry) is not null)
+        if (EntryReplay.Apply(data, entry) is not null)
         {
             if (doubts.LacksLeases || doubts.LacksUsers)
                 Doubt(access);

@@ -2,7 +2,7 @@ using Tenet.Bolt.Inspection;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Snapshots;
-using Tenet.Server.Features.Archive;
+using Tenet.Server.Apply;
 using Tenet.State.Apply;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;
@@ -27,7 +27,7 @@ internal static class LogRebuild
     {
         try
         {
-            return ArchiveReplay.ApplyLog(files, path, whole.Entries, (entry, cluster) => entry.Index <= applied.Index || whole.IsCommitted(entry, cluster)).Index > 0;
+            return EntryReplay.ApplyLog(files, path, whole.Entries, (entry, cluster) => entry.Index <= applied.Index || whole.IsCommitted(entry, cluster)).Index > 0;
         }
         catch (UnsupportedEntryException)
         {

@@ -4,7 +4,6 @@ using Tenet.Bolt.Inspection;
 using Tenet.Foundation.Files;
 using Tenet.Raft;
 using Tenet.Server.Apply;
-using Tenet.Server.Features.Archive;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;
 
@@ -69,7 +68,7 @@ internal sealed class SalvagedKeys(FoundDatabase database, FoundHistory history,
         foreach ((Entry entry, long lowest, long highest) in entries)
         {
             Gap gap = gaps.FindLast(each => each.After.Main <= highest && lowest <= each.Last);
-            if (gap != default && ArchiveReplay.RequestOf(data, entry) is { } request)
+            if (gap != default && EntryReplay.RequestOf(data, entry) is { } request)
                 DoubtTargets(data, new KeyAccess(request), Math.Min(highest, gap.Last));
         }
     }

@@ -5,6 +5,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Offline.Snapshots;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
+using Tenet.Server.Startup;
 using Tenet.State.Backends;
 using Tenet.State.Leases;
 using Tenet.State.Mvcc;
@@ -14,7 +15,6 @@ namespace Tenet.Offline.Salvage;
 /// <summary>Takes what is doubtful out of the salvaged state, and makes a snapshot file of the rest.</summary>
 internal sealed class SalvagedSnapshot(IFileSystem files, Doubts doubts, SalvageOptions options, SalvageReport report)
 {
-    private const long RevisionBump = 1_000_000_000;
     private const int KeysOfRevision = 64;
 
     private string? _password;
@@ -72,8 +72,9 @@ internal sealed class SalvagedSnapshot(IFileSystem files, Doubts doubts, Salvage
     /// </summary>
     private void RaiseRevision(string database)
     {
-        new RestoredDatabase(files, NoLog.Instance).Raise(database, report.Revision, RevisionBump);
         using Backend backend = Backend.Open(files, database, new BackendOptions());
+        Rewind.Raise(backend, report.Revision, Rewind.Step, NoLog.Instance);
+        backend.CommitNow();
         using MvccStore store = MvccStore.Restore(backend, new Lessor(backend, new LessorOptions()), SequentialRunner.Instance);
         doubts.Inexact.UnionWith(report.Doubtful);
         Change(backend, store, doubts.Inexact, (write, key) =>

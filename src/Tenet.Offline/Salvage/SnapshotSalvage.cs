@@ -2,7 +2,6 @@ using Tenet.Bolt.Inspection;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Snapshots;
 using Tenet.Server.Apply;
-using Tenet.Server.Features.Archive;
 using Tenet.State.Apply;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;
@@ -70,7 +69,7 @@ internal sealed class SnapshotSalvage(IFileSystem files, SalvageOptions options)
         SalvagedKeys? keys = isWhole || !TryRebuild(source, history) ? Copy(source, history) : null;
 
         using Backend backend = Backend.Open(files, Database, new BackendOptions());
-        MemberData data = ArchiveReplay.Open(backend, Database, files, SequentialRunner.Instance);
+        MemberData data = EntryReplay.Open(backend, files, SequentialRunner.Instance);
         using MvccStore store = data.Store;
         keys?.DoubtOlder(data, past);
         _doubts.Leases.UnionWith(_doubts.StandInLeases.Where(lease => data.Lessor.KeysOf(lease).All(key => _doubts.Keys.Contains(key.ToArray()))));

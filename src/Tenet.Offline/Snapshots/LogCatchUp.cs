@@ -1,7 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
-using Tenet.Server.Features.Archive;
+using Tenet.Server.Apply;
 using Tenet.State.Apply;
 using Tenet.State.Backends;
 using Tenet.State.Members;
@@ -66,7 +66,7 @@ internal sealed class LogCatchUp(IFileSystem files, ILog log, string copy, Actio
     {
         try
         {
-            return ArchiveReplay.ApplyLog(files, copy, entries.Entries, entries.IsCommitted).Index;
+            return EntryReplay.ApplyLog(files, copy, entries.Entries, entries.IsCommitted).Index;
         }
         catch (UnsupportedEntryException unknown)
         {

@@ -39,8 +39,10 @@ internal sealed record RestoreOptions
     /// <summary>The size that is reserved for the first log segment. Simulations use a small one.</summary>
     public long SegmentBytes { get; init; } = new WalOptions().SegmentBytes;
 
-    /// <summary>The number that is added to the revision, so that clients never see it decrease; 0 for none.</summary>
-    public ulong RevisionBump { get; init; }
+    /// <summary>The number that is added to the revision, so that clients never see it decrease. 0 keeps the history, and null lets the restore choose.</summary>
+    public ulong? RevisionBump { get; init; }
+
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     /// <summary>The state of an archive that the snapshot has; null if it does not come from one.</summary>
     public TimelineOrigin? Origin { get; init; }

@@ -13,13 +13,30 @@ using Tenet.State.Mvcc;
 namespace Tenet.Offline.Snapshots;
 
 /// <summary>
-/// Converts the database of a cluster into that of a new one, in a single transaction (docs/spec/storage.md, 7.3, steps 5 to 7 and 11).
+/// Converts the database of a cluster into that of a new one (docs/spec/storage.md, 7.3, steps 5 to 7 and 11).
 /// </summary>
 internal sealed class RestoredDatabase(IFileSystem files, ILog log)
 {
     private const long DefaultMapBytes = 10L << 30;
 
     public void Found(string path, RestoreOptions options, InitialMap map, EntryId last)
+    {
+        ReplaceMembers(path, options, map, last);
+        if (options.RevisionBump != 0)
+            Raise(path, options, map);
+        foreach (ClusterMember member in map.Members)
+        {
+            log.Info(
+                "added member",
+                new LogField("cluster-id", HexId.Text(map.ClusterId)),
+                new LogField("local-member-id", "0"),
+                new LogField("added-peer-id", member.HexId),
+                new LogField("added-peer-peer-urls", member.PeerUrls),
+                new LogField("added-peer-is-learner", member.IsLearner));
+        }
+    }
+
+    private void ReplaceMembers(string path, RestoreOptions options, InitialMap map, EntryId last)
     {
         long mapBytes = options.InitialMapBytes == 0 ? DefaultMapBytes : (long)Math.Min(options.InitialMapBytes, long.MaxValue / 2);
         using BoltDatabase database = BoltDatabase.Open(files, path, new BoltOptions { InitialMapBytes = mapBytes, LockTimeout = TimeSpan.Zero });
@@ -31,61 +48,41 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
         BoltBucket members = Emptied(transaction, "members"u8);
         Emptied(transaction, "members_removed"u8);
         BoltBucket meta = transaction.CreateBucketIfMissing("meta"u8);
-        if (options.RevisionBump > 0)
-            Bump(transaction.CreateBucketIfMissing("key"u8), meta, (long)options.RevisionBump, options.Origin?.Fork.Revision);
         foreach (ClusterMember member in map.Members)
-        {
             members.Put(Encoding.ASCII.GetBytes(member.HexId), MemberJson.Write(member));
-            log.Info(
-                "added member",
-                new LogField("cluster-id", HexId.Text(map.ClusterId)),
-                new LogField("local-member-id", "0"),
-                new LogField("added-peer-id", member.HexId),
-                new LogField("added-peer-peer-urls", member.PeerUrls),
-                new LogField("added-peer-is-learner", member.IsLearner));
-        }
-
         Put(meta, MetaKeys.ConsistentIndex, last.Index);
         Put(meta, MetaKeys.Term, last.Term);
         transaction.Commit();
     }
 
-    /// <summary>Only raises the revision.</summary>
-    public void Raise(string path, long current, long amount)
+    private void Raise(string path, RestoreOptions options, InitialMap map)
     {
-        using BoltDatabase database = BoltDatabase.Open(files, path, new BoltOptions());
-        using BoltWriteTransaction transaction = database.BeginWrite();
-        Bump(transaction.CreateBucketIfMissing("key"u8), transaction.CreateBucketIfMissing("meta"u8), amount, current);
-        transaction.Commit();
+        using Backend backend = Backend.Open(files, path, new BackendOptions());
+
+        // Readers of the archive rely on a timeline beginning at its fork plus its bump.
+        long revision = options.Origin?.Fork.Revision ?? RevisionOf(backend);
+
+        // Members that are restored one by one must agree, so their bump cannot depend on anything but the file.
+        ulong bump = options.RevisionBump ?? (map.Members.Count == 1 ? Rewind.BumpAlone(revision, options.Clock.GetUtcNow()) : Rewind.Step);
+        try
+        {
+            Rewind.Raise(backend, revision, bump, log);
+        }
+        catch (OverflowException tooHigh)
+        {
+            throw new OfflineException(tooHigh.Message, tooHigh);
+        }
+
+        backend.CommitNow();
     }
 
-    /// <summary>
-    /// Increases the revision with an empty record, and schedules a compaction of everything before it for the start of the member, so that
-    /// watchers learn that the history is incomplete.
-    /// </summary>
-    private void Bump(BoltBucket records, BoltBucket meta, long amount, long? current)
+    /// <summary>A compaction by an older etcd can take the last revision's record.</summary>
+    private static long RevisionOf(Backend backend)
     {
-        BoltCursor last = records.Cursor();
-        Revision latest = default;
-        if (last.Last() && !Revision.TryRead(last.Key, out latest, out _))
-            throw new OfflineException($"cannot parse revision key: {Convert.ToHexStringLower(last.Key)}");
-
-        // The last revision may have no record. Readers of the archive rely on a timeline beginning at its fork plus its bump.
-        if (current is not null)
-            latest = new Revision(current.Value, 0);
-        if (amount < 0 || latest.Main > long.MaxValue - amount)
-            throw new OfflineException($"revision {latest.Main} cannot be raised by {(ulong)amount}");
-        Revision bumped = new(latest.Main + amount, 0);
-        log.Info(
-            "bumping latest revision",
-            new LogField("latest-revision", latest.Main),
-            new LogField("bump-amount", amount),
-            new LogField("new-latest-revision", bumped.Main));
-        Span<byte> key = stackalloc byte[Revision.KeyLength];
-        bumped.Write(key);
-        records.Put(key, []);
-        log.Info("marking revision compacted", new LogField("revision", bumped.Main));
-        meta.Put(MetaKeys.ScheduledCompactRevision, key);
+        using BackendImage image = backend.OpenImage();
+        using BackendRead read = backend.OpenRead();
+        bool isCompacted = read.TryGet(Bucket.Meta, MetaKeys.ScheduledCompactRevision, out ReadOnlySpan<byte> stored);
+        return isCompacted && Revision.TryRead(stored, out Revision compacted, out _) ? Math.Max(compacted.Main, image.Revision) : image.Revision;
     }
 
     private static BoltBucket Emptied(BoltWriteTransaction transaction, ReadOnlySpan<byte> name)

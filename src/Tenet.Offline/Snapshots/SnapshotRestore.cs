@@ -137,7 +137,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         ulong lastIndex = (ulong)map.Members.Count;
         new RestoredDatabase(files, log).Found(database, options, map, new(Term, lastIndex));
         if (options.CleansUp)
-            new RestoreCleanup(files, log).Run(database, isMarkedCompacted: options.RevisionBump > 0);
+            new RestoreCleanup(files, log).Run(database, isMarkedCompacted: options.RevisionBump != 0);
 
         ConfState confState = new([.. map.Members.Select(static founder => founder.Id)]);
         ClusterView cluster = new(map.Members, [], null, DowngradeInfo.None);

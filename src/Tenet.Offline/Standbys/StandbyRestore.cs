@@ -6,7 +6,7 @@ using Tenet.Foundation.Text;
 using Tenet.Offline.Plans;
 using Tenet.Offline.Snapshots;
 using Tenet.Server;
-using Tenet.Server.Features.Archive;
+using Tenet.Server.Apply;
 using Tenet.Server.Features.Sites;
 using Tenet.Server.Startup;
 using Tenet.State.Alarms;
@@ -90,7 +90,7 @@ internal sealed class StandbyRestore(MemberOptions options, MemberEnvironment en
             environment.Log.Warn(problem);
 
         // Also the entries after the commit index: the main site may have acknowledged them.
-        (ulong index, long revision) = ArchiveReplay.ApplyLog(_files, database, lead.Join(log.Entries));
+        (ulong index, long revision) = EntryReplay.ApplyLog(_files, database, lead.Join(log.Entries));
         RequireUsable(database, log.Owner.NodeID);
         string cluster = HexId.Text(InitialMap.Of(alone.InitialCluster, alone.Name, alone.InitialClusterToken).ClusterId);
         ArchivePoint fork = new(index, revision, lead.Time > note.Time ? lead.Time : note.Time);

@@ -16,7 +16,7 @@ internal sealed class InitialHashCheck(LocalMember member, MemberData data)
 {
     /// <summary>False if the options turn it off, or if there is nobody to compare with.</summary>
     public bool IsDue =>
-        member.Options.InitialCorruptCheck && !member.Options.ForceNewCluster && data.Members.Current.Members.Any(other => other.Id != member.MemberId);
+        member.Options.InitialCorruptCheck && data.Members.Current.Members.Any(other => other.Id != member.MemberId);
 
     /// <summary>Gets this member's hash.</summary>
     /// <exception cref="MemberStartException">This member has no hash; the text is etcd's.</exception>

@@ -201,14 +201,9 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         ulong last = entries.Count > 0 ? entries[^1].Index : from.Index;
         if (!options.ForceNewCluster)
             RequireWholeLog(self, members, backend, last, logHoldsApplied);
-        else if (backend.ConsistentIndex > last)
-            throw CannotForce(last, backend.ConsistentIndex);
         bool neverFounded = from.Index == 0 && hardState.Commit == 0 && backend.ConsistentIndex == 0 && members.Members.Count == 0;
         if (neverFounded && FoundAgain(metadata) is { } start)
             return Begin(start, recovery.Log, backend);
-
-        if (options.ForceNewCluster)
-            hardState = new NewClusterForcing(self, from, environment.Log).Force(recovery.Log, hardState, entries, backend.ConsistentIndex);
 
         // Only committed entries are applied, so everything in the backend is committed, even if the last hard state has a lower commit index. Without
         // this, the member could wait forever for a follower to acknowledge entries that the follower can only get from a snapshot of the whole
@@ -217,7 +212,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             hardState = hardState with { Commit = Math.Max(hardState.Commit, backend.ConsistentIndex) };
 
         // Configuration changes up to the consistent index are not passed to Raft again.
-        return Restarted(recovery, new Snapshot(from.Index, from.Term, logged.ConfState, default), backend, hardState);
+        return Restarted(recovery, new Snapshot(from.Index, from.Term, logged.ConfState, default), backend, hardState) with { HoldsLastApplied = logHoldsApplied };
     }
 
     private RecoveredMember Restarted(WalRecovery recovery, Snapshot from, Backend backend, HardState hardState)
@@ -225,7 +220,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         Metadata metadata = Metadata.Parser.ParseChecked(recovery.Metadata.Span);
 
         // The founding entries have term 1, and the first election has term 2.
-        bool isUnused = hardState.Term <= 1 && !options.ForceNewCluster;
+        bool isUnused = hardState.Term <= 1;
         RecoveredMember member = new()
         {
             MemberId = new MemberId(metadata.NodeID),
@@ -304,11 +299,6 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         taken.Dispose();
         throw Damaged($"database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})");
     }
-
-    /// <summary>New entries would get indexes that the database counts as applied. They would be acknowledged and have no effect.</summary>
-    private MemberStartException CannotForce(ulong last, ulong applied) => new(
-        $"--force-new-cluster cannot use this directory: its log ends at index {last}, before the database's index {applied}. "
-        + $"Make a new cluster from the database instead: tenetutl snapshot restore {options.BackendPath} --skip-hash-check --data-dir <new directory>");
 
     private static MemberStartException Damaged(string what) => new(what) { IsDatabaseLost = true };
 

@@ -29,7 +29,7 @@ namespace Tenet.Server.Startup;
 /// but old or of another cluster.</item>
 /// </list>
 /// <para>
-/// <see cref="OldPeerCheck"/> comes before the first step, or before a new log.
+/// <see cref="OldPeerCheck"/> comes before the first step, or before a new log. So does the check of a <see cref="ForcingOrder"/>, which the first step carries out.
 /// Steps 2 to 4 repeat, because acting can bring news: a peer says that the ID has run, or building the key index meets a damaged page. Each piece of
 /// news leads to a worse state, so the loop ends. Nothing is taken from an earlier start but the time since the first failed one. So damage that has
 /// passed leaves no trace, and a disk that is mounted late is used. Data is only ever renamed, and only after the peers have a place for the member.
@@ -41,7 +41,7 @@ namespace Tenet.Server.Startup;
 /// <see cref="StartOutcome.Restart"/>.
 /// </para>
 /// </remarks>
-internal sealed class MemberStart(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, Action<MemberCore, RecoveredMember> addFeatures)
+internal sealed class MemberStart(MemberOptions options, ForcingOrder order, MemberEnvironment environment, MemberMetrics metrics, Action<MemberCore, RecoveredMember> addFeatures)
 {
     /// <summary>The peers forget a member that heals if it does not ask them for half a minute.</summary>
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(8);
@@ -74,7 +74,8 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     {
         if (environment.Plan is { } plan)
             options = await new PlannedStart(options, environment, plan).OptionsAsync();
-        MemberStart start = new(options, environment, new MemberMetrics(environment.Metrics), addFeatures);
+        ForcingOrder order = new(options, environment.Files);
+        MemberStart start = new(options with { ForceNewCluster = order.IsOpen }, order, environment, new MemberMetrics(environment.Metrics), addFeatures);
         StartOutcome outcome = await start._memory.GuardAsync(start.OpenAsync());
         if (outcome is StartOutcome.Run run)
             await VerifyAsync(run.Core);
@@ -86,7 +87,8 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         try
         {
             PrepareDirectory();
-            await CheckLoggedPeersAsync();
+            if (HasLog)
+                await (options.ForceNewCluster ? order.RequireLostClusterAsync(environment) : CheckLoggedPeersAsync());
             for (bool isExamined = false; ; isExamined = true)
             {
                 if (await StepAsync(isExamined) is { } outcome)
@@ -140,10 +142,9 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
             FileReplacement.Recover(_files, options.BackendPath);
     }
 
-    /// <summary>A forced start removes all other members.</summary>
     private async Task CheckLoggedPeersAsync()
     {
-        if (options.ForceNewCluster || !HasLog || _recovery.PeekAtOldCluster() is not { } cluster)
+        if (_recovery.PeekAtOldCluster() is not { } cluster)
             return;
         ulong self = LoggedNames.Read(_files, options).MemberId;
         await _oldPeers.RunAsync(cluster.ClusterVersion, [.. cluster.Members.Where(member => member.Id != self)], isVoter: cluster.Voters.Contains(self));
@@ -158,6 +159,12 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
             if (Heals && _copies.HasConfirmedDatabase)
                 _copies.UseConfirmedDatabase(_recovery.LastSnapshot().Index);
             _recovered = _recovery.Restart();
+            if (options.ForceNewCluster && _recovered.Founders.Count == 0)
+            {
+                NewClusterForcing.Run(_recovered, environment);
+                TakeRecovered()!.Close();
+                _recovered = _recovery.Restart();
+            }
         }
         else if (options.ForceNewCluster)
         {
@@ -406,6 +413,7 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
         LocalMember member = new(options, environment.Clock, environment.Log, metrics, recovered.MemberId, recovered.ClusterId, stopping.Token);
         try
         {
+            order.NoteStart(environment.Log);
             MemberCore core = new(new MemberEngine(member, environment, stopping, _memory.Note(recovered), _tokens));
             addFeatures(core, recovered);
             return new StartOutcome.Run(core);
@@ -453,7 +461,7 @@ internal sealed class MemberStart(MemberOptions options, MemberEnvironment envir
     private static void RefuseReplacedData(MemberEngine engine)
     {
         MemberOptions own = engine.Local.Options;
-        if (own.ForceNewCluster || engine.Data.Members.Current.Members.Count <= 1 || engine.Environment.Machine?.HasReplaced(engine.Local.ClusterId) != true)
+        if (engine.Data.Members.Current.Members.Count <= 1 || engine.Environment.Machine?.HasReplaced(engine.Local.ClusterId) != true)
             return;
         throw new MemberStartException(
             $"{own.MemberDirectory} is from before a restore or a take-over that this machine was part of. Move it away, and run 'tenet join'. "

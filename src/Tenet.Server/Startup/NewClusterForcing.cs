@@ -2,92 +2,69 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
+using Tenet.Server.Apply;
+using Tenet.State.Backends;
 using Tenet.State.Members;
+using Tenet.State.Mvcc;
 using Tenet.Wal;
 
 namespace Tenet.Server.Startup;
 
-/// <summary>
-/// Makes a cluster of one out of a member whose cluster is lost (docs/spec/consensus.md, 6.3.4): what was not committed is dropped, and
-/// committed changes that remove everybody else are appended.
-/// </summary>
-internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILog log)
+/// <summary>Makes a cluster of one out of a member whose cluster is lost (docs/spec/consensus.md, 6.3.4).</summary>
+/// <remarks>
+/// No entry can raise the revision, so the result must not be reachable by a replay of the log. It is recorded as a Raft snapshot, behind a gap in the
+/// log. New members get that snapshot, and the archive begins a new chain.
+/// </remarks>
+internal static class NewClusterForcing
 {
-    /// <summary>Appends the changes to the log and to the entries.</summary>
-    /// <returns>The hard state to begin with: everything in the log is committed.</returns>
-    public HardState Force(WriteAheadLog wal, HardState hardState, List<Entry> entries, ulong consistentIndex)
-    {
-        // The commit index on disk may lie behind what the backend holds already.
-        ulong commit = LastCommitted(entries, Math.Max(hardState.Commit, consistentIndex));
-        entries.RemoveAll(entry => entry.Index > commit);
-        ulong last = entries.Count > 0 ? entries[^1].Index : from.Index;
-        List<Entry> changes = new();
-        foreach (ConfChange change in Changes(Members(entries)))
-        {
-            last++;
-            changes.Add(new Entry(hardState.Term, last, EntryType.ConfChange, RaftCodec.ToBytes(change)));
-        }
-
-        wal.Save(null, changes);
-        entries.AddRange(changes);
-        log.Info(
-            "forcing restart member",
-            new LogField("local-member-id", memberId),
-            new LogField("commit-index", last));
-        return hardState with { Commit = last };
-    }
-
     /// <summary>
-    /// The commit index is not synced. The only voter has committed all that it has stored, though, and may have acknowledged it: a forced member that
-    /// crashes is often restarted with the flag still set.
+    /// Changes the files, which the caller then recovers again. One commit of the database decides. After a crash before the log has the snapshot, a plain
+    /// start refuses the directory, and a forced one does all this again.
     /// </summary>
-    private ulong LastCommitted(List<Entry> entries, ulong known)
+    public static void Run(RecoveredMember member, MemberEnvironment environment)
     {
-        ulong[] voters = [.. Members(entries.FindAll(entry => entry.Index <= known)).Where(static member => !member.Value).Select(static member => member.Key)];
-        if (voters is not [var only] || only != memberId)
-            return known;
-        return entries.SkipWhile(entry => entry.Index <= known).TakeWhile(static entry => entry.Type == EntryType.Normal).Select(static entry => entry.Index).LastOrDefault(known);
+        Backend backend = member.Backend;
+        MemberData data = EntryReplay.Open(backend, environment.Files, environment.Parallel ?? SequentialRunner.Instance);
+        using MvccStore store = data.Store;
+        Entry[] later = [.. member.Entries.Where(entry => member.HoldsLastApplied && entry.Index > backend.ConsistentIndex && !Removes(entry, member.MemberId))];
+        EntryReplay.ApplyAll(data, later.Where(entry => entry.Index <= member.HardState.Commit));
+
+        // A lost leader may have acknowledged these too. They reach the disk only with the commit that decides.
+        foreach (Entry entry in later.Where(entry => entry.Index > member.HardState.Commit))
+            EntryReplay.Apply(data, entry);
+        ulong term = Math.Max(1, Math.Max(member.HardState.Term, backend.ConsistentTerm)) + 1;
+        ulong index = Math.Max(member.LastIndex, backend.ConsistentIndex);
+        foreach (MemberChange change in Changes(data.Members.Current, member.MemberId))
+        {
+            if (data.Applier.ApplyChange(new EntryId(term, ++index), change) is { } refused)
+                throw new MemberStartException($"--force-new-cluster cannot make this member the only one: {refused.Message}. Restore a backup instead");
+        }
+
+        ConfState alone = new([member.MemberId]);
+        data.Applier.RecordConfiguration(alone.Voters, [], [], [], autoLeave: false);
+        Rewind.Raise(backend, store.CurrentRevision, Rewind.BumpAlone(store.CurrentRevision, environment.Clock.GetUtcNow()), environment.Log);
+        backend.SetLastApplied(new EntryId(term, ++index));
+        backend.CommitNow();
+
+        Snapshot snapshot = new(index, term, alone, V2StoreDocument.Write(data.Members.Current));
+        member.SnapshotFiles.Save(snapshot);
+        member.Log.SaveSnapshot(WalSnapshot.Of(snapshot));
+        member.Log.Save(new HardState(term, 0, index), []);
+        environment.Log.Info("forcing restart member", new LogField("local-member-id", member.MemberId), new LogField("commit-index", index));
     }
 
-    /// <summary>The IDs of all members, each with whether it is a learner.</summary>
-    private SortedDictionary<ulong, bool> Members(List<Entry> entries)
+    /// <summary>An ID that was removed cannot come back.</summary>
+    private static bool Removes(Entry entry, MemberId id) =>
+        entry.Type == EntryType.ConfChange && RaftCodec.ReadConfChange(entry.Data) is { Type: ConfChangeType.RemoveNode } change && change.NodeId == id;
+
+    private static IEnumerable<MemberChange> Changes(ClusterView cluster, MemberId id)
     {
-        SortedDictionary<ulong, bool> ids = new();
-        ConfState confState = from.ConfState ?? ConfState.Empty;
-        foreach (ulong id in confState.Voters.Concat(confState.Learners))
-            ids[id] = confState.Learners.Contains(id);
-
-        foreach (Entry entry in entries)
-        {
-            if (entry.Type != EntryType.ConfChange)
-                continue;
-            ConfChange change = RaftCodec.ReadConfChange(entry.Data);
-            if (change.Type == ConfChangeType.AddNode)
-                ids[change.NodeId] = false;
-            else if (change.Type == ConfChangeType.AddLearnerNode)
-                ids.TryAdd(change.NodeId, true);
-            else if (change.Type == ConfChangeType.RemoveNode)
-                ids.Remove(change.NodeId);
-        }
-
-        return ids;
-    }
-
-    private IEnumerable<ConfChange> Changes(SortedDictionary<ulong, bool> ids)
-    {
-        if (!ids.TryGetValue(memberId, out bool isLearner))
-        {
-            byte[] context = MemberJson.Write(new ClusterMember(memberId, [MemberOptions.DefaultPeerUrl], false, "", []));
-            yield return new ConfChange(null, ConfChangeType.AddNode, memberId, context);
-        }
-
-        // Raft must have a voter after every change.
-        if (isLearner)
-            yield return new ConfChange(null, ConfChangeType.AddNode, memberId, MemberJson.WritePromotion(memberId));
-        foreach (ulong id in ids.Keys)
-        {
-            if (id != memberId)
-                yield return new ConfChange(null, ConfChangeType.RemoveNode, id, default);
-        }
+        ClusterMember? self = cluster.Find(id);
+        if (self is null)
+            yield return new(MemberChangeKind.AddVoter, id, MemberJson.Write(new ClusterMember(id, [MemberOptions.DefaultPeerUrl], false, "", [])));
+        else if (self.IsLearner)
+            yield return new(MemberChangeKind.AddVoter, id, MemberJson.WritePromotion(id));
+        foreach (ClusterMember other in cluster.Members.Where(other => other.Id != id))
+            yield return new(MemberChangeKind.Remove, other.Id, default);
     }
 }

@@ -119,7 +119,7 @@ internal sealed class Site : IAsyncDisposable
         _data = "restored";
         if (kind != RestoreKind.SameClusterId)
             _token = "restored-1";
-        string[] bump = kind == RestoreKind.BumpedRevision ? ["--bump-revision=1000000000", "--mark-compacted"] : [];
+        string[] bump = kind == RestoreKind.BumpedRevision ? ["--bump-revision=1000000000", "--mark-compacted"] : ["--bump-revision=0"];
         ServerBinary tool = _binary.IsEtcd ? ServerBinary.Native("etcdutl", Binaries.Etcdutl) : Binaries.Built("tenetutl");
         foreach (Member member in Members)
             await Tool.OutputAsync(tool.FileName, [.. tool.Prefix, "snapshot", "restore", _directory["backup.db"], .. ArgumentsOf(member).Identity, .. bump]);

@@ -79,20 +79,22 @@ public sealed class BootstrapTests
             ClusterMember survivor = cluster.Members[0];
             await Services.FillAsync(survivor, "kept", 120);
             await cluster.ConvergedAsync();
-            string before = await survivor.Client.SummaryAsync();
+            RangeResponse before = await survivor.Client.EverythingAsync();
             foreach (ClusterMember lost in cluster.Members.Skip(1).ToList())
             {
                 await lost.Program.KillAsync();
                 cluster.Forget(lost);
             }
 
-            // In order, because what a killed member has not yet written of its commit index does not survive being forced.
-            await Cluster.StopAsync(survivor);
+            await survivor.Program.KillAsync();
+
             // Whoever made the data, Tenet can be the one that goes on with them.
             survivor.Binary = Binaries.Subject;
             await survivor.RestartAsync("--force-new-cluster");
             await cluster.LeaderAsync();
-            Assert.Equal(before, await survivor.Client.SummaryAsync());
+            RangeResponse after = await survivor.Client.EverythingAsync();
+            Assert.Equal(before.Kvs, after.Kvs);
+            Assert.True(after.Header.Revision >= before.Header.Revision + 1_000_000_000);
             Assert.Single((await survivor.Client.MembersAsync()).Value.Members);
             await Cluster.StopAsync(survivor);
             await survivor.RestartAsync();

@@ -83,7 +83,7 @@ internal sealed class FieldCluster
 
         await Eventually.TrueAsync(
             $"revision {revision} is archived", async _ => await (await LeaderAsync()).MetricAsync("tenet_archive_revision") >= revision, Site.WaitMax);
-        string[] restore = ["backup", "restore", $"--backup-url={_archiveUrl}", $"--to-revision={revision}", $"--data-dir={_site["restored"]}"];
+        string[] restore = ["backup", "restore", $"--backup-url={_archiveUrl}", $"--to-revision={revision}", "--bump-revision=0", $"--data-dir={_site["restored"]}"];
         Host.Succeeded(await _site.Clients.RunAsync(Tenetutl.Program, restore), restore);
         await using ServerProcess member = await ServerProcess.StartAsync(Binaries.Built("tenet"), _site["restored"]);
         string restored = await UntilSuccessAsync(

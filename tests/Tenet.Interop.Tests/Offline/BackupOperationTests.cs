@@ -31,7 +31,7 @@ public sealed class BackupOperationTests
             }
 
             JsonElement end = JsonElement.Parse(await Tenetutl.OutputAsync(["backup", "list", "-w", "json", .. archive])).GetProperty("timelines")[0].GetProperty("windows")[0].GetProperty("to");
-            string[] same = ["--to-index", $"{end.GetProperty("index")}", "--bump-revision", "1000000000", "--mark-compacted"];
+            string[] same = ["--to-index", $"{end.GetProperty("index")}"];
             foreach (ClusterMember member in cluster.Members.Take(2))
             {
                 await Tenetutl.OutputAsync([.. Restore(member), .. same]);
@@ -40,7 +40,7 @@ public sealed class BackupOperationTests
 
             await WrittenAsync(cluster.Members[0]);
             ClusterMember third = cluster.Members[2];
-            Assert.Contains($"--to-index {same[1]} --bump-revision 1000000000", (await Tenetutl.RunAsync([.. Restore(third), .. same[..2]])).Errors, StringComparison.Ordinal);
+            Assert.Contains($"--to-index {same[1]} and no --bump-revision", (await Tenetutl.RunAsync([.. Restore(third), .. same, "--bump-revision=0"])).Errors, StringComparison.Ordinal);
             await Tenetutl.OutputAsync([.. Restore(third), .. same]);
             await third.RestartAsync();
             Assert.Equal(before + 1_000_000_001, (await third.Client.PutAsync("k", "after")).Value.Header.Revision);
@@ -85,7 +85,7 @@ public sealed class BackupOperationTests
         await using (GZipStream sample = new(File.OpenRead(Path.Combine(SourceTree.Root, "tests/Tenet.Utl.Tests/Archives/30b380df/member-and-archive.tar.gz")), CompressionMode.Decompress))
             await TarFile.ExtractToDirectoryAsync(sample, scratch.Path, overwriteFiles: false);
         string[] archive = ["--backup-url", $"file://{scratch["archive"]}"];
-        await Tenetutl.OutputAsync(["backup", "restore", .. archive, "--to-revision=6", "--data-dir", scratch["old"]]);
+        await Tenetutl.OutputAsync(["backup", "restore", .. archive, "--to-revision=6", "--bump-revision=0", "--data-dir", scratch["old"]]);
         Assert.StartsWith("4170661744, 6, ", await Tenetutl.OutputAsync("hashkv", scratch["old/member/snap/db"]), StringComparison.Ordinal);
 
         await using (ServerProcess member = await ServerProcess.StartAsync(Member, scratch["data"], archive))
@@ -98,7 +98,7 @@ public sealed class BackupOperationTests
         foreach (string copy in Directory.GetFiles(scratch["archive/8efd19b3529c713f/base"]).Order().Skip(1))
             File.Delete(copy);
         Assert.EndsWith(" 0 problems\n", await Tenetutl.OutputAsync(["backup", "verify", .. archive]), StringComparison.Ordinal);
-        await Tenetutl.OutputAsync(["backup", "restore", .. archive, "--data-dir", scratch["new"]]);
+        await Tenetutl.OutputAsync(["backup", "restore", .. archive, "--bump-revision=0", "--data-dir", scratch["new"]]);
         string hash = await Tenetutl.OutputAsync("hashkv", scratch["new/member/snap/db"]);
         Assert.Contains(", 8, ", hash, StringComparison.Ordinal);
         Assert.Equal(await Tenetutl.OutputAsync("hashkv", scratch["data/member/snap/db"]), hash);

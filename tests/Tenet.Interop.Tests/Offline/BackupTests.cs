@@ -49,7 +49,7 @@ public sealed class BackupTests
         Assert.EndsWith(" 0 problems\n", await Tenetutl.OutputAsync("backup", "verify", "--backup-url", store.Url), StringComparison.Ordinal);
         foreach (((long revision, string state), ServerBinary program) in states.Zip([Binaries.NewEtcd, Member]))
         {
-            await Tenetutl.OutputAsync("backup", "restore", "--backup-url", store.Url, $"--to-revision={revision}", "--data-dir", scratch[$"r{revision}"]);
+            await Tenetutl.OutputAsync("backup", "restore", "--backup-url", store.Url, $"--to-revision={revision}", "--bump-revision=0", "--data-dir", scratch[$"r{revision}"]);
             await using ServerProcess restored = await ServerProcess.StartAsync(program, scratch[$"r{revision}"]);
             Assert.Equal(state, await restored.Client.SummaryAsync());
         }

@@ -32,7 +32,7 @@ public sealed class OfflineToolTests
         {
             string target = scratch[$"target-{to.Name}"];
             await Tenetutl.OutputAsync(
-                "snapshot", "restore", scratch["snapshot.db"], "--data-dir", target,
+                "snapshot", "restore", scratch["snapshot.db"], "--bump-revision=0", "--data-dir", target,
                 "--initial-advertise-peer-urls", ServerProcess.PeerUrl, "--initial-cluster", $"default={ServerProcess.PeerUrl}");
             Assert.EndsWith("No problems found.\n", await Tenetutl.OutputAsync("doctor", target), StringComparison.Ordinal);
             await using ServerProcess restored = await ServerProcess.StartAsync(to, target);
@@ -63,7 +63,7 @@ public sealed class OfflineToolTests
         string[] status = ["snapshot", "status", snapshot, "-w", "json"];
         Assert.Equal(await Tool.OutputAsync(etcd.Beside("etcdutl"), status), await Tenetutl.OutputAsync(status));
 
-        string[] restore = ["snapshot", "restore", snapshot, "--initial-advertise-peer-urls", ServerProcess.PeerUrl, "--initial-cluster", $"default={ServerProcess.PeerUrl}", "--data-dir"];
+        string[] restore = ["snapshot", "restore", snapshot, "--bump-revision=0", $"--initial-advertise-peer-urls={ServerProcess.PeerUrl}", $"--initial-cluster=default={ServerProcess.PeerUrl}", "--data-dir"];
         await Tenetutl.OutputAsync([.. restore, scratch["ours"]]);
         await Tool.OutputAsync(etcd.Beside("etcdutl"), [.. restore, scratch["theirs"]]);
         foreach ((ServerBinary to, string directory) in new[] { (etcd, "ours"), (Binaries.Subject, "theirs") })

@@ -74,7 +74,7 @@ public sealed class RunbookTests(RunbookTable table, ITestOutputHelper output) :
             await drill.TimeAsync(step, member);
         }
 
-        // The flag must not stay.
+        // With etcd, the flag must not stay.
         await Cluster.StopAsync(survivor);
         drill.Start(survivor);
     });

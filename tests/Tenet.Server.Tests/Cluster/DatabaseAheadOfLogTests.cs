@@ -51,7 +51,7 @@ public sealed class DatabaseAheadOfLogTests
     }
 
     [Fact]
-    public void A_new_cluster_is_not_forced_from_a_log_that_ends_before_the_database()
+    public void A_cluster_that_is_forced_from_a_log_that_ends_before_the_database_applies_its_writes()
     {
         TestCluster cluster = TestCluster.Started();
         ClusterMemberUnderTest leader = cluster.Leader;
@@ -59,12 +59,13 @@ public sealed class DatabaseAheadOfLogTests
         cluster.Network.Connects = (from, to) => from != behind.Id && to != behind.Id;
         cluster.PutMany(leader, 10);
         TakeDatabase(cluster, behind, leader);
+        cluster.Running.ToList().ForEach(static other => other.Stop());
         behind.Options = behind.Options with { ForceNewCluster = true };
-        Assert.Contains("tenetutl snapshot restore /data/member/snap/db --skip-hash-check", Assert.Throws<MemberStartException>(behind.Start).Message, StringComparison.Ordinal);
-
-        // The refusal has changed nothing.
-        behind.Options = behind.Options with { ForceNewCluster = false };
-        Follow(cluster, behind, leader);
+        behind.Start();
+        cluster.RunUntil(() => behind.Running.Ready.IsCompleted);
+        cluster.Put(behind, "new", "1");
+        Assert.Equal("1", cluster.Get(behind, "new"));
+        Assert.NotNull(cluster.Get(behind, "k9"));
     }
 
     private static void TakeDatabase(TestCluster cluster, ClusterMemberUnderTest member, ClusterMemberUnderTest from)

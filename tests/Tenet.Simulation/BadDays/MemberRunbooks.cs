@@ -71,6 +71,7 @@ internal sealed class MemberRunbooks(Site site)
         long applied = Site.RevisionOf(survivor);
         site.Stop(survivor);
         site.Promises.GiveUpAfter(applied);
+        site.Promises.ForbidRepeats();
         site.Roster.RemoveAll(machine => machine != survivor);
         site.Tell(survivor, "is started with --force-new-cluster");
         survivor.Options = survivor.Options with { ForceNewCluster = true };

@@ -19,13 +19,21 @@ internal sealed class Promises(World world)
     private Dictionary<ByteString, Promise> _keys = [];
     private int _waivers;
 
+    // The last revision that clients have seen, and the last that they had seen at a forcing.
+    private long _highest;
+    private long _used;
+
     /// <summary>Notes the start of a call.</summary>
     public Call Begin(SimMember machine) => new(machine, world.Now, _abandoned.Contains(machine) ? null : _waivers);
 
     public void Acknowledged(Call call, ByteString key, long revision, long? leaseEnd)
     {
-        if (Counts(call))
-            _keys[key] = new Promise(revision, world.Now, call.Machine.Name, IsAcknowledged: true, leaseEnd);
+        if (!Counts(call))
+            return;
+        if (revision <= _used)
+            world.Fail(new Violation(CheckerNames.Linearizability, $"{call.Machine.Name} made revision {revision} at {world.Time}, but clients had seen {_used} before the forcing"));
+        _highest = Math.Max(_highest, revision);
+        _keys[key] = new Promise(revision, world.Now, call.Machine.Name, IsAcknowledged: true, leaseEnd);
     }
 
     public void Renewed(Call call, ByteString key, long leaseEnd)
@@ -59,6 +67,7 @@ internal sealed class Promises(World world)
     public void GoBackTo(Dictionary<ByteString, Promise> copy, IEnumerable<SimMember> old)
     {
         _waivers++;
+        _highest = _used = 0;
         _keys = new Dictionary<ByteString, Promise>(copy);
         _abandoned.UnionWith(old);
     }
@@ -72,6 +81,9 @@ internal sealed class Promises(World world)
         _waivers++;
         _keys = _keys.Where(pair => pair.Value.Revision <= revision).ToDictionary();
     }
+
+    /// <summary>A forced cluster makes no revision that clients have seen.</summary>
+    public void ForbidRepeats() => _used = _highest;
 
     /// <summary>An answer that was on its way when writes were given up may be from before that.</summary>
     private bool Counts(Call call) => call.Waivers == _waivers;

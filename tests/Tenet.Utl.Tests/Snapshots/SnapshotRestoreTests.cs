@@ -22,7 +22,7 @@ public sealed class SnapshotRestoreTests
     private const string Target = "/restored";
     private const string File = "/snapshot.db";
 
-    private static readonly RestoreOptions Options = new() { Snapshot = File, DataDirectory = Target, SegmentBytes = 4096 };
+    private static readonly RestoreOptions Options = new() { Snapshot = File, DataDirectory = Target, SegmentBytes = 4096, RevisionBump = 0 };
 
     [Fact]
     public async Task The_restored_directory_is_that_of_a_member_which_has_founded_the_cluster()
@@ -76,6 +76,25 @@ public sealed class SnapshotRestoreTests
         DoctorReport report = files.Examine(DataDirectory.Of(Target));
         Assert.Equal((1103, 1103), (report.Database!.Revision, report.Database.CompactRevision));
         Assert.Equal("the compaction at revision 1103 was not finished", report.Only().Found);
+    }
+
+    [Fact]
+    public async Task Members_that_restore_one_file_on_different_days_agree_on_a_later_revision()
+    {
+        foreach (int day in (int[])[1, 2])
+        {
+            string url = $"http://10.0.0.{day}:2380";
+            RestoreOptions member = Options with { Name = $"n{day}", AdvertisePeerUrls = url, InitialCluster = "n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380" };
+            Assert.Equal(1_000_000_103, await RevisionAfterAsync(member, new DateTimeOffset(2030, 1, day, 0, 0, 0, TimeSpan.Zero)));
+        }
+    }
+
+    [Fact]
+    public async Task A_cluster_of_one_passes_an_earlier_restore_of_the_same_file()
+    {
+        DateTimeOffset now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+        Assert.Equal(600_000, await RevisionAfterAsync(Options, now.AddMinutes(1)) - await RevisionAfterAsync(Options, now));
+        Assert.Equal(1_000_000_103, await RevisionAfterAsync(Options, DateTimeOffset.UnixEpoch));
     }
 
     [Fact]
@@ -257,6 +276,16 @@ public sealed class SnapshotRestoreTests
     }
 
     private static Task RestoreAsync(IFileSystem files, RestoreOptions options) => new SnapshotRestore(files, NoLog.Instance, NoProgress.Instance).RunAsync(options);
+
+    /// <summary>Restores without a given bump.</summary>
+    private static async Task<long> RevisionAfterAsync(RestoreOptions options, DateTimeOffset now)
+    {
+        SimFileSystem files = WithSnapshot();
+        await RestoreAsync(files, options with { RevisionBump = null, Clock = new VirtualClock(now) });
+        DoctorReport report = files.Examine(DataDirectory.Of(Target));
+        Assert.Equal(report.Database!.Revision, report.Database.CompactRevision);
+        return report.Database.Revision;
+    }
 
     private static async Task<string> RefusedAsync(IFileSystem files, RestoreOptions options) =>
         (await Assert.ThrowsAsync<OfflineException>(() => RestoreAsync(files, options))).Message;

@@ -21,15 +21,19 @@ k exec db-etcd-0 -- bash -ec '
   etcdctl user grant-role root root
   etcdctl auth enable' "$root" >/dev/null
 
-everything() {
-  as "$root" get '' --prefix -w fields | grep -v 'ClusterID\|MemberID\|RaftTerm' &&
-    as "$root" get '' --prefix --rev 5 &&
+revision() { as "$root" get / -w fields | sed -n 's/^"Revision" : //p'; }
+
+# What a restore keeps.
+present() {
+  as "$root" get '' --prefix -w fields | grep -v 'ClusterID\|MemberID\|RaftTerm\|"Revision"' &&
     as "$root" lease list &&
     as "$root" user list &&
     as "$root" role get routes &&
     as apisix:its-own get /apisix/ --prefix &&
     refuses 'permission denied' as apisix:its-own get /leased
 }
+
+everything() { revision && present && as "$root" get '' --prefix --rev 5; }
 
 before=$(everything)
 [[ $before == *'"ModRevision" : 13'* ]]

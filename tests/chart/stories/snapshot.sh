@@ -2,6 +2,7 @@
 # A new release begins with etcd's snapshot, and grows.
 # shellcheck source=tests/chart/bitnami/start.sh
 source "$here/bitnami/start.sh" 3
+before=$(present)
 helm uninstall db --namespace "$space"
 claim snapshots
 k wait pvc/snapshots --for jsonpath='{.status.phase}'=Bound --timeout 2m
@@ -10,11 +11,12 @@ set=tenet
 
 step restore
 page 'By a snapshot'
-is "$before" everything
+is "$before" present
+(($(revision) > 1000000000))
 step grow
 page 'By a snapshot' 2
 voters 3
-is "$before" everything
+is "$before" present
 
 step kubectl scale removes no member
 k scale statefulset tenet --replicas 2

@@ -15,7 +15,8 @@ internal sealed class Inquiry(Machine machine, ClusterRecord own, TimeProvider c
 
     private RecordedMachine Recorded => own.MachineWith(_identity.Key, _identity.Name) ?? _identity;
 
-    private bool WouldForce => machine.Options.Member.ForceNewCluster && machine.Running is null;
+    /// <summary>True to judge a start with <c>force-new-cluster</c> in advance. The start itself checks again.</summary>
+    public bool WouldForce { get; init; }
 
     /// <param name="urls">Where to ask.</param>
     /// <param name="passedOn">What peers or the archive have told. It goes no further, or they would pass it back and forth for ever.</param>

@@ -123,7 +123,7 @@ internal sealed class HistoryRecorder(LocalMember member, EngineState state, IFi
         bool isFounded = _beganEmpty && entry.Term > FoundingTerm;
         histories.Change(history => history with { Origin = isFounded ? History.Founded : history.Origin, Last = _seen });
 
-        // Changes of the membership are no markers: those of a founded or forced cluster have no request ID.
+        // Changes of the membership are no markers: those of a founded cluster have no request ID.
         if (entry.Type != EntryType.Normal || entry.Data.IsEmpty)
             return;
         _seeksMarker = false;

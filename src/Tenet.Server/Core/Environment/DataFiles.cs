@@ -29,6 +29,7 @@ internal static class DataFiles
     public const string DamagedPrefix = "member.damaged-";
     public const string SalvagedPrefix = "member.salvaged-";
     public const string NextMember = "member.next";
+    public const string Forced = "member.forced";
     public const string FoundingToken = "member.founding";
     public const string Staging = "member.staging";
     public const string Setup = "member.setup";
@@ -44,7 +45,7 @@ internal static class DataFiles
 
     /// <summary>True for the names beside <c>member</c> that Tenet has made, or that its advice has.</summary>
     public static bool IsOwn(string name) =>
-        name is DamageReport or DamageReport + ".tmp" or NextMember or Restoring
+        name is DamageReport or DamageReport + ".tmp" or Forced or Forced + ".tmp" or NextMember or Restoring
         || IsOfFounding(name)
         || TimeOfDamaged(name) is not null
         || name.StartsWith(RestoreSource, StringComparison.Ordinal)
@@ -55,7 +56,7 @@ internal static class DataFiles
 
     /// <summary>True for Tenet's own names that a start may find beside the directory <c>member</c>.</summary>
     public static bool IsExpected(string name) =>
-        name is DamageReport or DamageReport + ".tmp"
+        name is DamageReport or DamageReport + ".tmp" or Forced or Forced + ".tmp"
         || IsOfFounding(name)
         || name.StartsWith(SalvagedPrefix, StringComparison.Ordinal)
         || name.StartsWith(DamagedPrefix, StringComparison.Ordinal);

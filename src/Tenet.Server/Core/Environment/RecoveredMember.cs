@@ -27,6 +27,9 @@ internal sealed record RecoveredMember
 
     public required IReadOnlyList<Entry> Entries { get; init; }
 
+    /// <summary>True if the log has the database's last entry, so that the later ones continue it.</summary>
+    public bool HoldsLastApplied { get; init; }
+
     /// <summary>The founding members of a new cluster by ascending id; empty after a restart.</summary>
     public required IReadOnlyList<(ulong Id, ReadOnlyMemory<byte> Context)> Founders { get; init; }
 

@@ -30,7 +30,7 @@ internal sealed class VoteRule(LocalMember member, IEngineView state, HealingSta
     /// <summary>Called at a restart. The questions show which voters are down, and need not be waited for.</summary>
     public void MeetVoters()
     {
-        if (!member.Options.SelfHeal || member.Options.ForceNewCluster || healing.Log.BlankIndex != 0)
+        if (!member.Options.SelfHeal || healing.Log.BlankIndex != 0)
             return;
         foreach (ClusterMember voter in OtherVoters)
             _ = MeetAsync(voter);

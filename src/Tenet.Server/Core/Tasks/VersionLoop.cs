@@ -155,7 +155,7 @@ internal sealed class VersionLoop : ITurn
     private void RefuseOldPeers()
     {
         ClusterView cluster = _members.Current;
-        if (_published || _publishing is not null || _options.ForceNewCluster || !ClusterVersions.MayHaveOldMembers(cluster.ClusterVersion))
+        if (_published || _publishing is not null || !ClusterVersions.MayHaveOldMembers(cluster.ClusterVersion))
             return;
         foreach (ClusterMember other in cluster.Members)
         {

@@ -52,6 +52,8 @@ internal sealed class ArchiveClaim(ArchiveContext archive, IEngineView state, IF
             return IsAheadForGood(catalog.End.Index) ? throw Foreign(catalog, cancellation) : false;
         _aheadSince = null;
         (Likeness likeness, ArchiveTail? tail) = CompareEnd(catalog, cancellation);
+        if (tail is not null && WouldHideBump(tail.Last))
+            likeness = Likeness.Different;
 
         // If the log does not reach back so far, the last result counts. Otherwise a cluster that was refused would only have to run long enough.
         if (likeness != Likeness.Unknown || tail is null)
@@ -152,6 +154,15 @@ internal sealed class ArchiveClaim(ArchiveContext archive, IEngineView state, IF
             _aheadSince = now;
         return _member.Clock.GetElapsedTime(_aheadSince.Value, now) > ElectionsToCatchUp * _member.Options.ElectionTimeout;
     }
+
+    /// <summary>
+    /// True if the log seems to continue the archive, but the revisions do not: an entry makes one at most. The archive then ends with writes that a
+    /// forcing has given up, at the very index at which the forced log begins.
+    /// </summary>
+    private bool WouldHideBump(ArchivePoint end) => archive.Marks.Latest.Point is var own
+        && own.Index >= end.Index
+        && own.Revision - end.Revision > (long)(own.Index - end.Index)
+        && (own.Index == end.Index || archive.OwnLog.Find(end.Index + 1, own.Index) is not null);
 
     private (Likeness Likeness, ArchiveTail? Tail) CompareEnd(ArchiveCatalog catalog, CancellationToken cancellation)
     {

@@ -1,19 +1,11 @@
 using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
-using Tenet.Foundation.Randomness;
-using Tenet.Protocol.Accounting;
-using Tenet.Protocol.Errors;
-using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
-using Tenet.Raft.Wire;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
-using Tenet.Server.Telemetry;
 using Tenet.Server.Threads;
-using Tenet.State.Apply;
 using Tenet.State.Backends;
-using Tenet.State.Members;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Features.Archive;
@@ -57,26 +49,6 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     /// <exception cref="IOException">The archive is damaged, has two histories, or cannot be read.</exception>
     public IEnumerable<ReplayProgress> Run(string path, CancellationToken cancellation) => CopyBase(path, cancellation).Concat(ApplyEntries(path, cancellation));
 
-    /// <summary>Applies the entries of a member's log that a copy of its database lacks, up to the first that is not committed among the members before it.</summary>
-    /// <returns>What the copy has afterwards.</returns>
-    public static (ulong Index, long Revision) ApplyLog(IFileSystem files, string path, IEnumerable<Entry> entries, Func<Entry, ClusterView, bool>? isCommitted = null)
-    {
-        using Backend backend = Backend.Open(files, path, new BackendOptions());
-        MemberData data = Open(backend, path, files, PoolRunner.Instance);
-        using MvccStore store = data.Store;
-        foreach (Entry entry in entries.Where(entry => data.Applier.IsNew(entry.Index)))
-        {
-            if (isCommitted?.Invoke(entry, data.Members.Current) == false)
-                break;
-            Apply(data, entry);
-            if (backend.WantsCommit)
-                backend.CommitNow();
-        }
-
-        backend.CommitNow();
-        return (backend.ConsistentIndex, store.CurrentRevision);
-    }
-
     public void Dispose()
     {
         _writes.Dispose();
@@ -119,7 +91,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     private IEnumerable<ReplayProgress> ApplyEntries(string path, CancellationToken cancellation)
     {
         Backend backend = _backend = Backend.Open(files, path, isGentle ? new BackendOptions { BatchLimit = 1_000, BatchBytes = 1 << 20 } : new BackendOptions());
-        MemberData data = Data = Open(backend, path, files, Runner);
+        MemberData data = Data = EntryReplay.Open(backend, files, Runner);
         if (backend.ConsistentIndex != way.Base.Last.Index)
             throw new CorruptionException(archive.PathOf(way.Base.ToString()), 0, $"the state after entry {way.Base.Last.Index}", $"that after entry {backend.ConsistentIndex}");
         IEnumerable<ArchivedItem> items = _history.Read(_copyHeader, cancellation);
@@ -165,22 +137,11 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
             _writes.Start(() => backend.Commit(batch));
     }
 
-    /// <summary>Loads a state to which entries can be applied. The caller disposes its store.</summary>
-    public static MemberData Open(Backend backend, string path, IFileSystem files, IParallelRunner runner)
-    {
-        MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
-        MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = runner };
-        LocalMember member = new(options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
-        MemoryPlan plan = MemoryPlan.Of(options, environment).WithWholeHeap();
-        UsageLedger usage = new(plan.BudgetBeside(0), options.WarningUnaryRequestDuration, member.Log);
-        return MemberData.Open(member, environment, raftTerm: static () => 0, usage.Budget, plan, backend, tokens: null, watchersWait: static () => { });
-    }
-
     private void Apply(MemberData data, in Entry entry, CancellationToken cancellation)
     {
         try
         {
-            Apply(data, entry);
+            EntryReplay.Apply(data, entry);
         }
         catch (Exception failure) when (failure is not (IOException or OutOfMemoryException))
         {
@@ -188,33 +149,5 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
             _history.Verify(entry.Index, cancellation);
             throw new ArchiveException($"entry {entry.Index} of the archive cannot be applied: {failure.Message}");
         }
-    }
-
-    /// <returns>Why the entry was refused; null if it was not.</returns>
-    public static EtcdError? Apply(MemberData data, in Entry entry)
-    {
-        Applier applier = data.Applier;
-        EntryId id = new(entry.Term, entry.Index);
-        switch (entry.Type)
-        {
-            case EntryType.Normal:
-                return applier.Apply(id, RequestOf(data, entry), hasWaiter: false, TimeSpan.Zero).Error;
-            case EntryType.ConfChange:
-                ConfChange change = RaftCodec.ReadConfChange(entry.Data);
-                return applier.ApplyChange(id, new MemberChange((MemberChangeKind)change.Type, change.NodeId, change.Context));
-            default:
-                ConfChangeV2 general = RaftCodec.ReadConfChangeV2(entry.Data);
-                return applier.ApplyChange(id, new MemberChange((MemberChangeKind)general.Changes[0].Type, general.Changes[0].NodeId, general.Context));
-        }
-    }
-
-    /// <summary>
-    /// The archive does not have <c>--max-learners</c>. So a replay may add a learner that the cluster refused, and then refuse a later member at its URL. That
-    /// member's name is skipped. A restore replaces the membership anyway.
-    /// </summary>
-    public static InternalRaftRequest? RequestOf(MemberData data, in Entry entry)
-    {
-        InternalRaftRequest? request = entry.Type == EntryType.Normal ? EntryDecoder.DecodeWithRetry(entry.Data, entry.Index) : null;
-        return request?.ClusterMemberAttrSet is { } attributes && data.Members.Current.Find(attributes.MemberID) is null ? null : request;
     }
 }
