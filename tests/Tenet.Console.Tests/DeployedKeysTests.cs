@@ -64,7 +64,7 @@ public sealed class DeployedKeysTests(Browser browser)
 
     [BrowserFact]
     [Trait("Run", "Long")]
-    public async Task Where_the_history_is_compacted_Undo_and_rollback_read_the_archive()
+    public async Task Where_the_history_is_compacted_Undo_and_rollback_read_the_archive_for_root()
     {
         using TemporaryDirectory directory = new();
         await using Deployment deployment = await Deployment.StartAsync(options => options with
@@ -75,13 +75,12 @@ public sealed class DeployedKeysTests(Browser browser)
         TenetClient client = deployment.Client;
         await ArchivedAsync(client);
         await client.PutAllAsync(3, i => $"/app/{i}");
-        await client.Kv.PutAsync("/secret", "");
         string[] first = await client.ContentAsync();
         long revision = await client.RevisionAsync();
         await client.Kv.PutAsync("/app/0", "later");
         string[] second = await client.ContentAsync();
 
-        await using Window window = await deployment.OpenAsync(browser, user: Deployment.Alice);
+        await using Window window = await deployment.OpenAsync(browser);
         await window.OpenDeletionAsync("/app/");
         await window.AcceptAsync("3 to delete", "Delete", typed: 3);
         await client.Kv.CompactAsync(await client.RevisionAsync());
@@ -107,13 +106,17 @@ public sealed class DeployedKeysTests(Browser browser)
         await window.GoToAsync("keys//app/0");
         await window.Field("As of").FillAsync($"{revision + 1}");
         await window.Page.Keyboard.PressAsync("Enter");
-        await Expect(window.Page.Locator(".foot")).ToContainTextAsync(new Regex("^3 keys that alice may read.*from the archive"));
+        await Expect(window.Page.Locator(".foot")).ToContainTextAsync(new Regex("^3 keys .*from the archive"));
         await Expect(window.Page.GetByRole(AriaRole.Treeitem).Locator(".name")).ToHaveTextAsync(["/app/", "0", "1", "2"]);
         await window.SeesAsync("later");
 
         await window.GoToAsync($"history/?since={revision}&until={revision + 1}");
         await window.Page.GetByTitle("Show the differences").ClickAsync();
         await Expect(window.Page.Locator(".removed, .added")).ToHaveTextAsync(["-0", "+later"]);
+
+        await using Window alice = await deployment.OpenAsync(browser, user: Deployment.Alice);
+        await alice.OpenRollbackAsync("/app/", $"{revision}");
+        await alice.SeesAsync("only root may read what has been compacted");
     }
 
     private static async Task ArchivedAsync(TenetClient client)

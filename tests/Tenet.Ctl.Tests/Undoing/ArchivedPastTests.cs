@@ -64,7 +64,7 @@ public sealed class ArchivedPastTests : IDisposable
     }
 
     [Fact]
-    public async Task A_user_gets_from_the_archive_only_what_it_may_read()
+    public async Task Only_root_gets_compacted_values_and_others_undo_within_the_history()
     {
         await using Stage stage = await StartAsync();
         await stage.PutAsync("/b/k", "secret");
@@ -76,7 +76,15 @@ public sealed class ArchivedPastTests : IDisposable
         ArchivedRangeRequest both = new() { Key = Keys.Bytes.Of("/a/"), RangeEnd = Keys.Bytes.Of("/c"), Revision = past };
         Assert.Equal(EtcdErrors.PermissionDenied.Message, (await RefusalAsync(writer.Invoker, both)).Message);
         Assert.Equal(EtcdErrors.UserNameIsEmpty.Message, (await RefusalAsync(stage.Client.Invoker, both)).Message);
-        (await stage.RunAsync($"rollback /a/ --to {past} --yes --user writer:password")).Says(0, "from the archive", "Created 300,");
+        foreach (string command in (string[])[$"get /a/ --prefix --at {past}", $"diff /a/ --from {past}", $"rollback /a/ --to {past} --yes", $"history /a/ --since {past - 1}"])
+        {
+            ToolRun refused = (await stage.RunAsync($"{command} --user writer:password")).Says(1, "only root may read what has been compacted");
+            Assert.DoesNotContain("vvvv", refused.Out, StringComparison.Ordinal);
+        }
+
+        (await stage.RunAsync("history /a/ --user writer:password")).Says(0);
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes --user root:password")).Says(0, "from the archive", "Created 300,");
+        (await stage.RunAsync($"rollback /a/ --to {past + 1} --yes --user writer:password")).Says(0, "deleted 300");
     }
 
     [Fact]
@@ -91,7 +99,13 @@ public sealed class ArchivedPastTests : IDisposable
             await File.WriteAllBytesAsync(copy, (await File.ReadAllBytesAsync(copy))[..^10]);
 
         (await stage.RunAsync($"diff /a/ --from {past} --user root:password")).Says(1, "failed to restore from the archive", _archive.Path);
-        Assert.DoesNotContain(_archive.Path, (await stage.RunAsync($"diff /a/ --from {past} --user reader:password")).Says(1, "the member's log says why").Error, StringComparison.Ordinal);
+
+        // Others reach the archive when they ask for the revision of a time.
+        foreach (string path in Directory.GetFiles(_archive.Path, "*", SearchOption.AllDirectories))
+            await File.WriteAllTextAsync(path, "damaged");
+        await using TenetClient reader = new(new TenetClientOptions { Endpoints = [stage.Endpoint], User = "reader", Password = "password" });
+        CallException refusal = await RefusalAsync(reader.Invoker, new() { Key = Keys.Bytes.Of("/a/k"), Moment = new() { AgoNanos = 1 }, IsPointOnly = true });
+        Assert.Equal("failed to restore from the archive: the member's log says why", refusal.Message);
         (await stage.RunAsync("get /a/k --user reader:password")).Says(0, "new");
     }
 

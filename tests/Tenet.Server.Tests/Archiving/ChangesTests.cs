@@ -99,7 +99,8 @@ public sealed class ChangesTests : ArchiveTestBase
         member.Run(member.Member.Kv.Put(TestMember.PutRequest("secret", "v"), root));
         member.RunFor(2 * Interval);
         member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = 6 }, root));
-        Assert.Equal(["u", "u", "root", "LeaseExpired"], Of(member, Request(1), user).Authors);
+        Assert.Equal(["u", "u", "root", "LeaseExpired"], Of(member, Request(1, key: "a", end: "b"), root).Authors);
+        Assert.All([Request(1), Request(0, 5)], request => Assert.Equal(ArchiveErrors.CompactedIsForRoot, Refusal(member, request, user)));
 
         ChangeList damaged = new();
         using (Damage(Catalog().Entries.First(static each => each.Last.Revision > 1).ToString(), new SeededRandom(1)))
@@ -195,6 +196,29 @@ public sealed class ChangesTests : ArchiveTestBase
         member.Run(member.Member.Auth.UserRevokeRole(new AuthUserRevokeRoleRequest { Name = "u", Role = "root" }, root));
         open.Review(unrestricted, access.View);
         Assert.Equal(EtcdErrors.PermissionDenied, user.Account.ShedReason);
+    }
+
+    [Theory]
+    [InlineData("states", true)]
+    [InlineData("changes", true)]
+    [InlineData("live changes", false)]
+    public void A_read_of_the_archive_ends_when_its_user_stops_being_root(string what, bool ends)
+    {
+        using TestMember member = AuthTests.Started();
+        AuthTests.Enable(member);
+        using TestCall root = AuthTests.LogIn(member, "root", "rootpw");
+        using TestCall user = AuthTests.LogIn(member, "u", "upw");
+        member.Run(member.Member.Auth.UserGrantRole(new AuthUserGrantRoleRequest { User = "u", Role = "root" }, root));
+        ChangesRequest changes = new(Request(key: "a", end: "")) { IsLiveOnly = what == "live changes" };
+        Of(member, changes, user);
+
+        Authorization access = member.Member.Engine.Requests.Access;
+        OpenCalls open = new(access, hooks: new());
+        using OpenCalls.Call stream = what == "states" ? open.Add(Routes.ArchivedRange, new ArchivedRangeRequest { Key = changes.Key }, user) : open.Add(Routes.Changes, changes, user);
+        AuthView before = access.View;
+        member.Run(member.Member.Auth.UserRevokeRole(new AuthUserRevokeRoleRequest { Name = "u", Role = "root" }, root));
+        open.Review(before, access.View);
+        Assert.Equal(ends ? EtcdErrors.PermissionDenied : null, user.Account.ShedReason);
     }
 
     private static void Compact(TestMember member, long revision) => member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = revision }, member.Call));

@@ -77,6 +77,9 @@ internal sealed class OpenCalls(Authorization access, FeatureHooks hooks)
         { Account.TokenRevision: { } login } when !users.HasPasswordOf(who.User!, login) => MemberErrors.LoginEnded,
         { Route.Right: Right.Root } => users.CheckRoot(who),
         { Request: RangeRequest range } => users.CheckRead(who, range.Key.Span, range.RangeEnd.Span),
+
+        // These may be reading compacted values from the archive.
+        { Request: ArchivedRangeRequest { IsPointOnly: false } or ChangesRequest { IsLiveOnly: false } } when before.CheckRoot(who) is null => users.CheckRoot(who),
         { Request: ArchivedRangeRequest range } => users.CheckRead(who, range.Key.Span, range.RangeEnd.Span),
         { Request: ChangesRequest changes } => ReadableKeys.CheckKept(changes, before, users, who),
         _ => null,

@@ -20,6 +20,9 @@ internal static class ArchiveErrors
     /// </summary>
     public static EtcdError NotInArchive(string whatTheArchiveLacks) => new(StatusCode.OutOfRange, whatTheArchiveLacks);
 
+    /// <summary>A compaction ends the access of all users but root to old values. Choose a later revision, or ask root.</summary>
+    public static EtcdError CompactedIsForRoot { get; } = new(StatusCode.OutOfRange, "only root may read what has been compacted, and other users can undo only within the history");
+
     /// <summary>A past state is restored beside the member's own. Free disk space or memory, ask another member, or restore on another machine with <c>tenetutl</c>.</summary>
     public static EtcdError NoRoomToRestore(string cause) =>
         new(StatusCode.ResourceExhausted, $"this member lacks the disk space or the memory to restore from the archive: {cause}");

@@ -10,8 +10,13 @@ namespace Tenet.Server.Features.Archive;
 /// <summary>Passes what is read from the archive to a caller, and turns its failures into refusals.</summary>
 internal sealed class ArchiveRelay(LocalMember member, MemberRequests requests, MemberArchive? archive)
 {
+    /// <summary>The archive, for what gives away no compacted key: points, and the times and authors of live changes.</summary>
     /// <exception cref="RefusalException">The member has no archive.</exception>
     public PastReads Past => archive?.Past ?? throw ArchiveErrors.NoArchive.ToException();
+
+    /// <summary>The archive, for keys and values. An operator who compacts a secret away relies on this. <c>OpenCalls</c> ends a call whose user stops being root.</summary>
+    /// <exception cref="RefusalException">The member has no archive, or the caller is not root.</exception>
+    public PastReads CompactedFor(bool isRoot) => isRoot || archive is null ? Past : throw ArchiveErrors.CompactedIsForRoot.ToException();
 
     public async Task SendAsync<T>(IAsyncEnumerable<T> responses, Func<T, Task> send, AuthIdentity who, CallContext context)
     {

@@ -11,7 +11,7 @@ using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Features.Archive;
 
-/// <summary>tenetpb.History/ArchivedRange: keys of a past state from the archive, for a caller that may read them today.</summary>
+/// <summary>tenetpb.History/ArchivedRange: keys of a past state from the archive, for root. Other readers may ask which state a moment is.</summary>
 internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, MemberRequests requests, ArchiveRelay archive)
 {
     public async Task ArchivedRange(ArchivedRangeRequest request, IResponseWriter<ArchivedRangeResponse> responses, CallContext context)
@@ -29,7 +29,8 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
         if (isOwn && target.Revision > liveRevision)
             throw EtcdErrors.FutureRevision.ToException();
         string? timeline = isOwn ? null : HexId.Text(request.Timeline);
-        await archive.SendAsync(archive.Past.ReadAsync(target, timeline, liveRevision, request.IsPointOnly ? null : range, context.Cancellation), SendAsync, who, context);
+        PastReads past = request.IsPointOnly ? archive.Past : archive.CompactedFor(requests.Access.Check(Right.Root, who) is null);
+        await archive.SendAsync(past.ReadAsync(target, timeline, liveRevision, request.IsPointOnly ? null : range, context.Cancellation), SendAsync, who, context);
 
         async Task SendAsync(ArchivedRangeResponse response)
         {

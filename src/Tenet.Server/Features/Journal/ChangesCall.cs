@@ -18,6 +18,9 @@ internal sealed class ChangesCall(
 
     public required AuthIdentity Who { get; init; }
 
+    /// <summary>True if the caller was root when the call began.</summary>
+    public required bool IsRoot { get; init; }
+
     public required ChangeScan Scan { get; init; }
 
     /// <summary>Null if the member keeps no times.</summary>
@@ -72,7 +75,7 @@ internal sealed class ChangesCall(
             }
         }
 
-        await archive.SendAsync(archive.Past.SkipToCopyAsync(Scan, Until, context.Cancellation), SendAsync, Who, context);
+        await archive.SendAsync(archive.CompactedFor(IsRoot).SkipToCopyAsync(Scan, Until, context.Cancellation), SendAsync, Who, context);
         return Scan.Reached;
     }
 
@@ -80,7 +83,7 @@ internal sealed class ChangesCall(
     {
         await (Stamps?.ReleaseArchiveAsync() ?? default);
         long until = Math.Min(Until, data.Store.CompactRevision);
-        await archive.SendAsync(archive.Past.ReadChangesAsync(Scan, until, skipsToArchive: false, context.Cancellation), SendArchivedAsync, Who, context);
+        await archive.SendAsync(archive.CompactedFor(IsRoot).ReadChangesAsync(Scan, until, skipsToArchive: false, context.Cancellation), SendArchivedAsync, Who, context);
     }
 
     /// <summary>Reads until the end, or until a compaction takes the view away.</summary>

@@ -36,7 +36,14 @@ internal sealed class ChangesService(
         Func<ReadOnlySpan<byte>, bool>? isVisible = isRestricted ? key => users.CheckRead(who, key, []) is null : null;
         await using ArchivedRecords archived = new(archive, () => new(new(request) { ValuesUntilRevision = 0 }, isVisible), () => recorded!.Times.LastUnrecorded(until), who, context);
         ChangeStamps? stamps = recorded is null ? null : new(recorded.Times, peers(member.Options.RequestTimeout), archived, context.Cancellation);
-        ChangesCall call = new(member, data, requests, archive, responses, context) { Who = who, Scan = new(request, isVisible), Stamps = stamps, Until = until };
+        ChangesCall call = new(member, data, requests, archive, responses, context)
+        {
+            Who = who,
+            IsRoot = users.CheckRoot(who) is null,
+            Scan = new(request, isVisible),
+            Stamps = stamps,
+            Until = until,
+        };
         long after = await call.RunAsync(request.AfterRevision, request.IsLiveOnly);
         await call.SendAsync(new ChangesResponse { IsComplete = true, AfterRevision = after, IsRestricted = isRestricted, Lack = stamps?.Lack ?? "" });
     }
