@@ -108,17 +108,19 @@ public sealed class GrpcProxy : IAsyncDisposable
             .. new ClusterProxy(upstream, options.AdvertiseClientUrl, directory).Rows,
         ];
         IReadOnlyList<HttpEndpoint> pages = new ProxyPages(upstream, options, registry, options.Log).All;
-        IReadOnlyList<HttpEndpoint> forClients = [.. pages, .. options.MorePages];
+        IReadOnlyList<HttpEndpoint> forClients = [.. options.RequiresLogin ? pages.Select(ProxyPages.ForStrangers) : pages, .. options.MorePages];
         // The pages are for scrapers and probes, so no origin is listed. Probes use any host name at the metrics URL.
         HttpAccess access = new([], options.HostWhitelist) { Log = options.Log };
         List<RpcListener> listeners = [new RpcListener(options.ListenUrl) { Tls = options.ListenTls, Endpoints = forClients, Access = access }];
         if (options.MetricsUrl.Length > 0)
-            listeners.Add(new RpcListener(options.MetricsUrl) { Tls = options.ListenTls, Endpoints = pages, Grpc = false, Access = access with { AllowedHosts = [] } });
+            listeners.Add(new RpcListener(options.MetricsUrl) { Tls = options.ListenTls, Endpoints = pages, Grpc = false, Access = access with { AllowedHosts = ["*", .. options.HostWhitelist] } });
         IReadOnlyList<Method> rows = MethodRows.Complete(own, upstream, () =>
         {
             cache?.Clear();
             leasing?.Forget();
         });
+        if (options.RequiresLogin)
+            rows = [.. rows.Select(new LoginGate(upstream, options.Clock).Guard)];
         if (options.LogsCalls)
         {
             CallLog calls = new(options.Log);

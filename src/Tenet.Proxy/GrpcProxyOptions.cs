@@ -36,6 +36,9 @@ public sealed record GrpcProxyOptions
     /// <summary>True if the certificate for the servers has a name. Each call then tells them to ignore it.</summary>
     internal bool HasNamedCertificate { get; init; }
 
+    /// <summary>True if strangers can reach <see cref="ListenUrl"/>, and must not get what the proxy's certificate opens.</summary>
+    internal bool RequiresLogin { get; init; }
+
     /// <summary>True to keep the series that name callers and keys in a server's metrics.</summary>
     internal bool MetricsNames { get; init; }
 

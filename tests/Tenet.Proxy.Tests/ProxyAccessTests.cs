@@ -60,6 +60,45 @@ public sealed class ProxyAccessTests
         Assert.Superset(new HashSet<string> { KvMethods.Range.Path, WatchMethods.Watch.Path, LeaseMethods.LeaseKeepAlive.Path }, refused.ToHashSet());
     }
 
+    [Fact]
+    public async Task A_proxy_that_must_not_lend_its_certificate_serves_only_logins()
+    {
+        VirtualClock clock = new();
+        await using ProxyBed bed = await StartAsync(options => options with { Clock = clock, RequiresLogin = true, MetricsUrl = "http://127.0.0.1:0" });
+        await bed.Direct.UnaryAsync(LeaseMethods.LeaseGrant, new LeaseGrantRequest { ID = Lease, TTL = 600 }, CallOptions.None);
+        CallOptions[] strangers = [CallOptions.None, new() { Metadata = [new("token", "invented.1")] }, new() { Metadata = [new("authorization", "")] }];
+        await AllAreRefusedAsync(strangers);
+        using HttpClient http = new();
+        Assert.Equal(HttpStatusCode.Forbidden, (await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync(new Uri(bed.Proxy.Urls[0] + "/metrics")))).StatusCode);
+        Assert.Contains("etcd_server_has_leader", await http.GetStringAsync(new Uri(bed.Proxy.Urls[1] + "/metrics")));
+
+        await bed.EnableAuthAsync(bed.Direct);
+        CallOptions alice = await bed.LoginAsync("alice");
+        foreach (string path in (string[])[KvMethods.Put.Path, KvMethods.Range.Path, WatchMethods.Watch.Path])
+            Assert.True(await IsAnsweredAsync(bed.Client, path, alice), path);
+        await AllAreRefusedAsync(strangers);
+
+        // Clients with a password log in after these two.
+        Assert.Equal("etcdserver: user name is empty", (await Assert.ThrowsAnyAsync<CallException>(() => bed.ReadAsync("a"))).Message);
+        await using WatchCaller expired = new(bed.Client, strangers[1]);
+        CallException end = await Assert.ThrowsAnyAsync<CallException>(async () => await expired.ReadAsync());
+        Assert.Equal((Protocol.Errors.StatusCode.Unavailable, "etcdserver: invalid auth token"), (end.Code, end.Message));
+
+        await bed.Direct.UnaryAsync(AuthMethods.AuthDisable, new AuthDisableRequest(), await bed.LoginAsync("root"));
+        await AllAreRefusedAsync(strangers);
+        clock.Advance(TimeSpan.FromMinutes(1));
+        await AllAreRefusedAsync([alice]);
+
+        async Task AllAreRefusedAsync(CallOptions[] callers)
+        {
+            foreach (Method method in bed.Proxy.Methods.Where(static method => method.Service != "grpc.health.v1.Health"))
+            {
+                foreach (CallOptions caller in callers)
+                    Assert.False(await IsAnsweredAsync(bed.Client, method.Path, caller), method.Path);
+            }
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -87,7 +87,7 @@ internal sealed class GrpcProxyCommand
         _keepAliveMinTime = flags.Duration("grpc-keepalive-min-time", TimeSpan.FromSeconds(5), "minimum time between two pings of a client; clients that ping more often are disconnected");
         _keepAliveInterval = flags.Duration("grpc-keepalive-interval", TimeSpan.FromHours(2), "time without traffic after which a client is pinged");
         _keepAliveTimeout = flags.Duration("grpc-keepalive-timeout", TimeSpan.FromSeconds(20), "time to wait for the answer to such a ping before the connection is closed");
-        _cert = flags.Text("cert", "", "path of the client certificate for the etcd servers (PEM); callers get no rights from its name");
+        _cert = flags.Text("cert", "", "path of the client certificate for the etcd servers (PEM); beyond loopback, callers then need a login, or a certificate of --trusted-ca-file");
         _key = flags.Text("key", "", "path of the private key of --cert (PEM)");
         _caCert = flags.Text("cacert", "", "path of the CA certificates that verify the certificates of the etcd servers (PEM)");
         _insecureSkipTlsVerify = flags.Switch("insecure-skip-tls-verify", false, "use TLS with the etcd servers but do not verify their certificates; for tests only");
@@ -143,7 +143,7 @@ internal sealed class GrpcProxyCommand
         TlsSettings? listenTls = ListenTls(log);
         if (listenTls is not null)
             log.Info("gRPC proxy server TLS", new LogField("tls-info", listenTls.ToString()));
-        WarnOfLentCertificate(log);
+        string listenUrl = await ListenUrlAsync(listenTls is not null, invocation.Cancellation);
         ServerLink link = new(await EndpointsAsync(log, invocation.Cancellation), ServerTls(log), _endpointsAutoSyncInterval.Value > TimeSpan.Zero, log);
         await using ClientInvoker servers = new(link.Complete(new TenetClientOptions
         {
@@ -156,10 +156,11 @@ internal sealed class GrpcProxyCommand
         }), new ServerLog(log));
         GrpcProxyOptions options = new()
         {
-            ListenUrl = await ListenUrlAsync(listenTls is not null, invocation.Cancellation),
+            ListenUrl = listenUrl,
             ListenTls = listenTls is null ? null : new TlsServer(listenTls, ListenerKind.Clients, log),
             MetricsUrl = _metricsAddr.Value,
             HasNamedCertificate = link.HasNamedCertificate,
+            RequiresLogin = WouldLendCertificate(listenUrl),
             MetricsNames = _metricsNames.Value,
             HostWhitelist = _hostWhitelist.Value,
             EndpointCount = link.Count,
@@ -195,16 +196,9 @@ internal sealed class GrpcProxyCommand
         return exitCode;
     }
 
-    /// <summary>etcd's proxy works this way and operators rely on it, so it is not refused.</summary>
-    private void WarnOfLentCertificate(ILog log)
-    {
-        if (_cert.Value.Length == 0 || _trustedCaFile.Value.Length > 0)
-            return;
-        log.Warn(
-            "this proxy has a client certificate and demands none: everybody who reaches it passes the members' certificate check",
-            new("address", _listenAddr.Value),
-            new("advice", "set --cert-file, --key-file and --trusted-ca-file, or enable authentication in the cluster"));
-    }
+    /// <summary>True if the proxy has a certificate for the members, asks its callers for none, and other machines may reach it.</summary>
+    private bool WouldLendCertificate(string listenUrl) =>
+        _cert.Value.Length > 0 && _trustedCaFile.Value.Length == 0 && !(Uri.TryCreate(listenUrl, UriKind.Absolute, out Uri? address) && address.IsLoopback);
 
     /// <summary>Gets a contradiction between the flags; null if there is none.</summary>
     private string? Problem()

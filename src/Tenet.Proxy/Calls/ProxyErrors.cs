@@ -12,6 +12,14 @@ internal static class ProxyErrors
         string.Create(CultureInfo.InvariantCulture, $"grpc-proxy: the request was executed, but its answer has {bytes} bytes and this proxy can hold {most}; ")
         + "with a namespace, leasing or the log of calls it needs whole answers, so ask for less at once or give it more memory");
 
+    /// <summary>
+    /// The proxy listens beyond loopback with a <c>--cert</c>, and the cluster has no authentication. Enable it and log in, or give the proxy
+    /// <c>--trusted-ca-file</c> and each caller a certificate.
+    /// </summary>
+    public static EtcdError LoginNeeded { get; } = new(
+        StatusCode.PermissionDenied,
+        "grpc-proxy: a caller needs a login or a certificate of its own; enable authentication in the cluster, or start the proxy with --cert-file, --key-file and --trusted-ca-file");
+
     /// <summary>A member refused the call, or the proxy could not reach one. Look up the text, or check the proxy's <c>--endpoints</c>.</summary>
     public static EtcdError Forwarded(StatusCode code, string upstreamError) => new(code, upstreamError);
 

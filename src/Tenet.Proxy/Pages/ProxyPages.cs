@@ -15,6 +15,8 @@ namespace Tenet.Proxy.Pages;
 /// <summary>Serves metrics and health of the servers, and those of the proxy itself.</summary>
 internal sealed class ProxyPages(Upstream upstream, GrpcProxyOptions options, MetricRegistry metrics, ILog log)
 {
+    private const string ServerMetricsPath = "/metrics";
+
     /// <summary>The time limit for a server's health check.</summary>
     private static readonly TimeSpan ReadMax = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WatchMax = TimeSpan.FromSeconds(3);
@@ -26,11 +28,16 @@ internal sealed class ProxyPages(Upstream upstream, GrpcProxyOptions options, Me
 
     public IReadOnlyList<HttpEndpoint> All =>
     [
-        new("/metrics", ShowServerMetricsAsync),
+        new(ServerMetricsPath, ShowServerMetricsAsync),
         new("/health", request => AnswerHealthAsync(request, ReadProblemAsync)),
         new("/proxy/metrics", _ => new(ShowMetrics())),
         new("/proxy/health", request => AnswerHealthAsync(request, ProxyProblemAsync)),
     ];
+
+    /// <summary>Gets a page for an address that strangers reach. The members give their metrics only to the proxy's certificate.</summary>
+    public static HttpEndpoint ForStrangers(HttpEndpoint page) => page.Path == ServerMetricsPath
+        ? page with { Answer = static _ => new(EndpointReply.Error(403, "This address asks for no certificate, so it does not show the members' metrics. Read them at --metrics-addr.")) }
+        : page;
 
     /// <summary>A member names callers and keys to the proxy because of its certificate, which the reader of this page may lack.</summary>
     private static ReadOnlyMemory<byte> WithoutNames(ReadOnlySpan<byte> page)

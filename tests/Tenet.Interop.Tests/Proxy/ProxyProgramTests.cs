@@ -35,17 +35,27 @@ public sealed partial class ProxyProgramTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_proxy_that_lends_its_certificate_warns_at_the_start(bool lends)
+    [InlineData("127.0.0.1", false, true)]
+    [InlineData("0.0.0.0", false, false)]
+    [InlineData("", false, false)]
+    [InlineData("0.0.0.0", true, true)]
+    public async Task Beyond_loopback_a_proxy_lends_its_certificate_to_nobody(string host, bool demandsCertificates, bool isServed)
     {
         using Scratch scratch = new();
         using TestAuthority authority = new(scratch.Path);
-        TestPair pair = authority.Issue("proxy", "", "127.0.0.1");
-        string[] towardsClients = lends ? [] : ["--cert-file", pair.CertFile, "--key-file", pair.KeyFile, "--trusted-ca-file", authority.File];
-        await using ProxyProgram proxy = await ProxyProgram.StartAsync(
-            Binaries.Built("tenet"), "grpc-proxy", ["--endpoints", $"127.0.0.1:{Ports.Next()}", "--cacert", authority.File, "--cert", pair.CertFile, "--key", pair.KeyFile, .. towardsClients]);
-        Assert.Equal(lends, proxy.Log.Contains("has a client certificate and demands none", StringComparison.Ordinal));
+        TestPair pair = authority.Issue("all", "all", "127.0.0.1");
+        (string url, int port) = (Ports.NextUrl("https"), Ports.Next());
+        await using RunningProgram member = new MemberArguments(scratch["data"], url, Ports.NextUrl()) { ClientTls = MemberTls.Of(pair, authority.File) }.Start(Binaries.Built("tenet"));
+        string[] files = ["--cacert", authority.File, "--cert", pair.CertFile, "--key", pair.KeyFile];
+        string[] towardsClients = demandsCertificates ? ["--cert-file", pair.CertFile, "--key-file", pair.KeyFile, "--trusted-ca-file", authority.File] : [];
+        await member.ServesAsync();
+        await using RunningProgram proxy = RunningProgram.Start(
+            Binaries.Built("tenet"), ["grpc-proxy", "start", "--listen-addr", $"{host}:{port}", "--endpoints", url, .. files, .. towardsClients]);
+        await proxy.ServesAsync();
+
+        string[] caller = demandsCertificates ? [$"--endpoints=https://127.0.0.1:{port}", .. files] : [$"--endpoints=http://127.0.0.1:{port}"];
+        ToolResult put = await Tool.RunAsync(Binaries.Built("tenetctl").FileName, [.. Binaries.Built("tenetctl").Prefix, .. caller, "--command-timeout=60s", "put", "a", "1"]);
+        Assert.Contains(isServed ? "OK" : "a caller needs a login or a certificate of its own", put.Output + put.Errors);
     }
 
     [Theory]
