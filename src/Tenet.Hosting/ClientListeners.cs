@@ -63,7 +63,7 @@ internal sealed class ClientListeners
         bool metrics = options.ListenMetricsUrls.Any(static url => url.IsSecure);
         if (!clients && !metrics)
             return new ClientListeners(options, settings, audit, null, null, log);
-        TrustWatch files = ListenerTls.Start(() => new TrustWatch(settings, log, revoked: options.Machine?.Revoked));
+        TrustWatch files = ListenerTls.Start(() => new TrustWatch(settings, log, revoked: options.Machine?.Revoked ?? options.RevokedClients));
         trust.Add("client", files);
         return new ClientListeners(
             options,

@@ -152,8 +152,8 @@ public sealed record TenetOptions
     /// <summary>True to serve gRPC reflection, which tells tools such as grpcurl which methods exist. etcd does not have this.</summary>
     public bool GrpcReflection { get; init; }
 
-    /// <summary>The origins whose web pages may call the HTTP API (CORS); <c>*</c> means all.</summary>
-    public IReadOnlyList<string> CorsOrigins { get; init; } = ["*"];
+    /// <summary>The origins whose web pages may call the HTTP API (CORS); <c>*</c> means all. By default, only the member's own pages may.</summary>
+    public IReadOnlyList<string> CorsOrigins { get; init; } = [];
 
     /// <summary>The host names that HTTP requests without TLS may use in their Host header; empty or <c>*</c> means all.</summary>
     public IReadOnlyList<string> HostWhitelist { get; init; } = ["*"];
@@ -208,6 +208,9 @@ public sealed record TenetOptions
 
     /// <summary>Null unless the cluster has a CA of its own.</summary>
     internal IMachine? Machine { get; init; }
+
+    /// <summary>Gets the certificates that the client URLs refuse, for a member without a <see cref="Machine"/>. Any thread.</summary>
+    internal Func<Foundation.Certificates.IRevokedCertificates?>? RevokedClients { get; init; }
 
     /// <summary>The sinks that the program feeds itself, for the member's findings.</summary>
     internal IReadOnlyList<Foundation.Guests.SinkHealth> Sinks { get; init; } = [];

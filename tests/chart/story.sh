@@ -95,7 +95,8 @@ voters() { eventually has_voters "$1" && eventually is "$1 $1" k get statefulset
 value() { ctl get --print-value-only "$1"; }
 cluster_id() { k get configmap "$set-founded" -o jsonpath='{.data.cluster}'; }
 address() { k get pod "$set-${1:-0}" -o jsonpath='{.status.podIP}' | sed 's/.*:.*/[&]/'; }
-secrets() { k get secrets --selector app.kubernetes.io/name=tenet -o jsonpath='{.items[*].metadata.uid} {.items[*].data}' | sha256sum; }
+# The list of the users' certificates follows from the rest, and earlier charts lack it.
+secrets() { k get secrets --selector app.kubernetes.io/name=tenet -o jsonpath='{.items[*].metadata.uid} {.items[*].data}' | sed 's/,"users\.crt":"[^"]*"//' | sha256sum; }
 secret() { k get secret "$1" -o "jsonpath={.data.${2//./\\.}}" | base64 -d; }
 
 # Changes when one of these pods, or its container, starts again.

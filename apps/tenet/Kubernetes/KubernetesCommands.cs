@@ -52,7 +52,11 @@ internal static class KubernetesCommands
             PlannedMember self = new(options.Member.Name, options.Member.AdvertisePeerUrls[0]);
             if (!self.PeerUrl.Contains($"//{self.Name}.", StringComparison.Ordinal))
                 throw new IOException("--name and --initial-advertise-peer-urls must name the pod: take them out of extraArgs");
-            return options with { Plan = new ChartPlanSource(api, self, hasUsers, TimeProvider.System) { IsNewInstallation = isNew } };
+            return options with
+            {
+                Plan = new ChartPlanSource(api, self, hasUsers, TimeProvider.System) { IsNewInstallation = isNew },
+                RevokedClients = options.ClientTls.TrustedCaFile is { Length: > 0 } ca ? ReplacedCertificates.Beside(ca) : null,
+            };
         });
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json.Nodes;
 using Tenet.Foundation.Randomness;
 using Tenet.Server.Features.Pki;
@@ -18,7 +19,11 @@ internal sealed class SecretMaker(SecretStore secrets, TimeProvider clock)
     public async Task MakeAsync(WantedSecrets wanted)
     {
         foreach (WantedAuthority authority in wanted.Authorities)
+        {
             await MakeCertificatesAsync(authority);
+            await ListUsersAsync(authority);
+        }
+
         foreach (string name in wanted.Passwords)
             await secrets.EnsureAsync(name, static () => new() { ["password"] = SecureRandom.Text(PasswordAlphabet, PasswordLength) });
         if (wanted.TokenKey.Length > 0)
@@ -54,6 +59,23 @@ internal sealed class SecretMaker(SecretStore secrets, TimeProvider clock)
             if (certificate.Hosts.Length > 0 && !HasHosts(secret, certificate.Hosts))
                 await secrets.ReplaceAsync(secret, Issue(authority, certificate));
         }
+    }
+
+    /// <summary>Tells the members which certificate each user has. The list is read first, so that a run with older certificates fails to write it.</summary>
+    private async Task ListUsersAsync(WantedAuthority wanted)
+    {
+        foreach (WantedCertificate server in wanted.Certificates.Where(static certificate => certificate.Hosts.Length > 0))
+        {
+            JsonNode secret = await FindAsync(server);
+            StringBuilder users = new();
+            foreach (WantedCertificate user in wanted.Certificates.Where(static certificate => certificate.Hosts.Length == 0))
+                users.Append(SecretStore.Text(await FindAsync(user), "tls.crt").Trim()).Append('\n');
+            if (!users.Equals(SecretStore.Text(secret, ReplacedCertificates.FileName).AsSpan()))
+                await secrets.ReplaceAsync(secret, new() { [ReplacedCertificates.FileName] = users.ToString() });
+        }
+
+        async Task<JsonNode> FindAsync(WantedCertificate certificate) =>
+            await secrets.FindAsync(certificate.Secret) ?? throw new IOException($"the Secret {certificate.Secret} was deleted meanwhile");
     }
 
     private Dictionary<string, string> NewAuthority(string name)

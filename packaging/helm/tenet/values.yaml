@@ -67,9 +67,11 @@ auth:
   existingSecret: ""
   existingSecretKey: password
 
-# The users beside root. Access is read, write or readwrite. The prefix "" stands for all keys.
+# The users beside root. Access is read, write or readwrite. A prefix cannot be empty.
 #   shop:
 #     - {prefix: /shop/, access: readwrite}
+#   auditor:
+#     - {allKeys: true, access: read}
 users: {}
 
 tls:

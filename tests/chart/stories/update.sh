@@ -49,6 +49,18 @@ eventually says revision put_json "${odd}key" db.example.com
 sync_again
 is "$started" runs 0 1 2
 
+step a replaced certificate stops working
+k delete secret tenet-user-mail
+k delete jobs --all
+deploy --set 'users.mail[0].allKeys=true,users.mail[0].access=write'
+eventually k get secret tenet-user-mail
+k annotate pod tenet-0 --overwrite changed=again
+eventually refuses curl: put_json /any/key
+log_in mail
+eventually says revision put_json /any/key
+sync_again
+is "$started" runs 0 1 2
+
 log_in shop
 for round in 1 2; do
   step "rolling update $round"

@@ -60,7 +60,9 @@ app.kubernetes.io/component: member
 {{- $settings := include "tenet.settings" . | fromYaml -}}
 {{- $users := list (dict "name" "root" "permissions" list "password" nil) -}}
 {{- range $user, $permissions := .Values.users -}}
-  {{- if $permissions }}{{ $users = append $users (dict "name" $user "permissions" $permissions "password" nil) }}{{ end -}}
+  {{- $planned := list -}}
+  {{- range $permissions }}{{ $planned = append $planned (dict "prefix" (.prefix | default "") "access" .access) }}{{ end -}}
+  {{- if $planned }}{{ $users = append $users (dict "name" $user "permissions" $planned "password" nil) }}{{ end -}}
 {{- end -}}
 {{- if eq $settings.login "password" -}}
   {{- range $users }}{{ $_ := set . "password" (dict "secret" (printf "%s-password-%s" (include "tenet.name" $) .name) "key" "password") }}{{ end -}}

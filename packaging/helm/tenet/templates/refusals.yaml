@@ -23,6 +23,12 @@
 {{- range $user, $permissions := .Values.users }}
   {{- if eq $user "root" }}{{ fail "The chart makes the user root itself. Take it out of `users`." }}{{ end }}
   {{- if and $permissions (eq $settings.login "none") }}{{ fail "With auth.method=none, permissions would guard nothing. Take `users` out, or choose another method." }}{{ end }}
+  {{- range $permissions }}
+    {{- /* An unset variable gives an empty prefix. */}}
+    {{- if eq (empty .prefix) (empty .allKeys) }}
+      {{- fail (printf "Each permission of the user %s needs either a prefix that is not empty, or allKeys: true in its place." $user) }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- if and (eq $settings.login "certificate") (not $settings.clientTls) }}
   {{- fail "Without TLS, clients have no certificates. Set auth.method to password or none." }}

@@ -20,6 +20,10 @@ public sealed class ChartValuesTests
     [InlineData("archive.claim=a,users.root[0].prefix=/,users.root[0].access=read", "root itself")]
     [InlineData("archive.claim=a,users.Shop[0].prefix=/,users.Shop[0].access=read", "Shop")]
     [InlineData("archive.claim=a,users.shop[0].prefix=/,users.shop[0].access=all", "access")]
+    [InlineData("archive.claim=a,users.shop[0].prefix=,users.shop[0].access=read", "allKeys: true")]
+    [InlineData("archive.claim=a,users.shop[0].access=read", "allKeys: true")]
+    [InlineData("archive.claim=a,users.shop[0].prefix=/,users.shop[0].allKeys=true,users.shop[0].access=read", "allKeys: true")]
+    [InlineData("archive.claim=a,users.shop[0].allKeys=false,users.shop[0].access=read", "allKeys")]
     [InlineData("archive.enabled=false,restore.enabled=true", "needs the archive")]
     [InlineData("archive.claim=a,restore.snapshot.claim=s,restore.snapshot.file=f", "restore.enabled=true")]
     [InlineData("archive.claim=a,tls.clients=false", "auth.method")]
@@ -88,13 +92,13 @@ public sealed class ChartValuesTests
     }
 
     [HelmTheory]
-    [InlineData("", true)]
-    [InlineData("/shop/", false)]
-    public async Task An_empty_prefix_is_taken_with_a_warning(string prefix, bool warns)
+    [InlineData("allKeys=true", "")]
+    [InlineData("prefix=/shop/", "/shop/")]
+    public async Task A_permission_reaches_the_plan_as_a_prefix(string keys, string prefix)
     {
-        string values = $"archive.claim=a,users.shop[0].prefix={prefix},users.shop[0].access=read";
-        string said = await Tool.OutputAsync(Program, "install", "tenet", ShippedFiles.PathOf("packaging/helm/tenet"), "--dry-run=client", "--kubeconfig=/dev/null", "--set", values);
-        Assert.Equal(warns, said.Contains("the user shop has an empty prefix, which gives it read access to all keys", StringComparison.Ordinal));
+        string values = $"archive.claim=a,users.shop[0].{keys},users.shop[0].access=read";
+        JsonNode map = ShippedFiles.Yaml(Host.Succeeded(await RenderAsync(values), [values])).Single(static one => one["kind"].Text() == "ConfigMap");
+        Assert.Equal($$"""[{"access":"read","prefix":"{{prefix}}"}]""", JsonNode.Parse(map["data"]!["plan"].Text())!["users"]![1]!["permissions"]!.ToJsonString());
     }
 
     private static JsonNode PodOf(string rendered) => ShippedFiles.Yaml(rendered).Single(static one => one["kind"].Text() == "StatefulSet")["spec"]!["template"]!;
