@@ -153,9 +153,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 };
             await waiting.DisposeAsync();
             GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, names, console, host, metrics, log), cancellation);
-            // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
-            if (!plan.DemandsCertificates && !options.SameUserOnly)
-                peers.ServeGrpc(server);
+            peers.ServeGrpc(server.Serving(PeerPortMethods.Of(member)));
             plan.Announce(server.Urls, log);
             return new MemberRun(options, log, member, metrics, meter, peers, metricsServer, server, pages, host) { _console = console, _trust = trust };
         }

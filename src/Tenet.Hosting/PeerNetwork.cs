@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Connections;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Peer;
-using Tenet.Rpc;
 using Tenet.Server;
 using Tenet.Server.Features.Audit;
 using Tenet.Transport.Tls;
@@ -14,7 +13,7 @@ namespace Tenet.Hosting;
 internal sealed class PeerNetwork : IAsyncDisposable
 {
     private PeerServer? _server;
-    private volatile GrpcServer? _grpc;
+    private volatile Func<ConnectionContext, bool>? _grpc;
 
     private PeerNetwork(PeerTransport transport, IPAddress? localAddress)
     {
@@ -63,7 +62,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
         TlsServer? server = Server(options.ListenPeerUrls, files, audit, log);
         server?.Side = options.Machine?.Joining;
 
-        // etcd 3.5 answers gRPC at its peer URLs, but at none of them once it has a peer certificate. So that certificate never names a user.
+        // etcd 3.5 answers gRPC at its peer URLs, but at none of them once it has a peer certificate.
         Func<ConnectionContext, bool>? grpc = tls.IsEmpty ? network.TryServeGrpc : null;
         try
         {
@@ -76,8 +75,8 @@ internal sealed class PeerNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>Passes gRPC connections at the peer URLs to this server from now on. Until then they are closed.</summary>
-    public void ServeGrpc(GrpcServer server) => _grpc = server;
+    /// <summary>Passes gRPC connections at the peer URLs to this function from now on. Until then they are closed.</summary>
+    public void ServeGrpc(Func<ConnectionContext, bool> serve) => _grpc = serve;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -87,7 +86,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
             await _server.DisposeAsync();
     }
 
-    private bool TryServeGrpc(ConnectionContext connection) => _grpc?.TryServe(connection) ?? false;
+    private bool TryServeGrpc(ConnectionContext connection) => _grpc?.Invoke(connection) ?? false;
 
     private static TlsServer? Server(IReadOnlyList<EtcdUrl> urls, TrustWatch files, AuditLog? audit, ILog log)
     {

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 using Tenet.Foundation.Net;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
 using Tenet.Rpc.Calls;
 using Tenet.Rpc.Gateway;
 using Tenet.Rpc.Http;
@@ -44,7 +45,7 @@ public sealed class GrpcServer : IAsyncDisposable
     private readonly IReadOnlyList<SharedPort> _ports;
     private readonly SocketConnections _sockets;
     private readonly Http2Callers _callers;
-    private readonly CallApplication _calls;
+    private readonly CallServices _services;
     private readonly CancellationTokenSource _stopping;
     private readonly Lock _lock = new();
     private Task? _stopped;
@@ -52,7 +53,7 @@ public sealed class GrpcServer : IAsyncDisposable
     private GrpcServer(
         KestrelServer kestrel, IReadOnlyList<SharedPort> ports, SocketConnections sockets, Http2Callers callers, CallServices services, CancellationTokenSource stopping)
     {
-        _calls = new CallApplication(services, pages: null);
+        _services = services;
         _sockets = sockets;
         _callers = callers;
         _kestrel = kestrel;
@@ -112,14 +113,18 @@ public sealed class GrpcServer : IAsyncDisposable
     /// <summary>Stops without grace.</summary>
     public ValueTask DisposeAsync() => new(StopAsync(TimeSpan.Zero));
 
-    /// <summary>Serves gRPC on an HTTP/2 connection that another listener has accepted.</summary>
-    /// <returns>False if the server has stopped. The caller closes the connection then.</returns>
-    internal bool TryServe(ConnectionContext connection)
+    /// <summary>Gets a function that serves these methods, and none of the server's own, on an HTTP/2 connection that another listener has accepted.</summary>
+    /// <returns>It returns false if the server has stopped. Its caller closes the connection then.</returns>
+    internal Func<ConnectionContext, bool> Serving(IReadOnlyList<Method> methods)
     {
-        if (_stopping.IsCancellationRequested)
-            return false;
-        _ = _callers.ServeAsync(connection, mindsPings: true, _calls);
-        return true;
+        CallApplication calls = new(_services with { Handlers = new CallHandlers(methods, _services.Metrics) }, pages: null);
+        return connection =>
+        {
+            if (_stopping.IsCancellationRequested)
+                return false;
+            _ = _callers.ServeAsync(connection, mindsPings: true, calls);
+            return true;
+        };
     }
 
     private async Task StopOnceAsync(TimeSpan grace)

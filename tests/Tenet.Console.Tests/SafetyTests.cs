@@ -85,9 +85,11 @@ public sealed class SafetyTests : IDisposable
     [Fact]
     public async Task Browsers_do_not_let_other_sites_send_the_header_of_the_page()
     {
-        await using TenetMember member = await Browser.StartMemberAsync();
+        await using TenetMember member = await TenetMember.StartAsync(
+            TenetOptions.InMemory() with { ListenClientUrls = [Server.EtcdUrl.Parse("http://127.0.0.1:0")], CorsOrigins = ["*"] });
         string answer = await AnswerAsync(
             member, HttpMethod.Options, "/v3/kv/range", null, ("Origin", "https://evil.example"), ("Access-Control-Request-Method", "POST"), ("Access-Control-Request-Headers", "tenet-console"));
+        Assert.Contains("Access-Control-Allow-Headers", answer, StringComparison.Ordinal);
         Assert.DoesNotContain(ConsoleSite.Header, answer, StringComparison.OrdinalIgnoreCase);
     }
 

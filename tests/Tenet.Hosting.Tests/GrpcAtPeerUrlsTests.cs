@@ -1,4 +1,7 @@
 using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server;
@@ -6,7 +9,7 @@ using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting.Tests;
 
-/// <summary>etcd 3.5 answers gRPC at its peer URLs unless it has a peer certificate.</summary>
+/// <summary>Peer URLs answer one call of gRPC, unless the member has a peer certificate.</summary>
 public sealed class GrpcAtPeerUrlsTests : IDisposable
 {
     private const string MemberList = "/etcdserverpb.Cluster/MemberList";
@@ -16,22 +19,38 @@ public sealed class GrpcAtPeerUrlsTests : IDisposable
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
 
     [Fact]
-    public async Task Calls_are_answered_beside_the_pages_of_peers_and_need_the_same_login()
+    public async Task Only_the_list_of_members_is_answered_beside_the_pages_of_peers()
     {
-        await using TenetMember member = await TenetMember.StartAsync(Options("http"));
-        using GrpcClient grpc = new(new Uri(member.PeerUrls[0]));
-        Assert.Equal(StatusCode.Ok, (await grpc.CallAsync(MemberList, GrpcClient.Frame(new MemberListRequest()))).Code);
-        Assert.Equal(StatusCode.Ok, (await grpc.PutAsync()).Code);
+        await using TenetMember member = await TenetMember.StartAsync(Options("http") with { ListenClientUrls = [EtcdUrl.Parse("http://127.0.0.1:0")] });
+        using GrpcClient client = new(new Uri(member.Urls[0]));
+        using GrpcClient peer = new(new Uri(member.PeerUrls[0]));
+        Assert.Equal(StatusCode.Ok, (await client.PutAsync()).Code);
+        Assert.Equal(StatusCode.Ok, (await peer.CallAsync(MemberList, GrpcClient.Frame(new MemberListRequest()))).Code);
+        foreach (MethodRoute route in Routes.Methods.Where(static route => route.Path != MemberList))
+        {
+            StatusCode refusal = route == Routes.Authenticate ? StatusCode.FailedPrecondition : StatusCode.Unimplemented;
+            Assert.Equal((route.Path, refusal), (route.Path, (await peer.CallAsync(route.Path, GrpcClient.Frame([]))).Code));
+        }
+
         using HttpClient http = new();
         Assert.StartsWith("[{\"id\":", await http.GetStringAsync(new Uri(member.PeerUrls[0] + "/members")));
+    }
 
-        await SucceedAsync(grpc, "UserAdd", new AuthUserAddRequest { Name = "root", Password = "secret" });
-        await SucceedAsync(grpc, "RoleAdd", new AuthRoleAddRequest { Name = "root" });
-        await SucceedAsync(grpc, "UserGrantRole", new AuthUserGrantRoleRequest { User = "root", Role = "root" });
-        await SucceedAsync(grpc, "AuthEnable", new AuthEnableRequest());
-        Assert.Equal("etcdserver: user name is empty", (await grpc.PutAsync()).Message);
+    [Fact]
+    public async Task A_client_with_a_password_gets_the_list_but_no_token()
+    {
+        await using TenetMember member = await TenetMember.StartAsync(Options("http") with { ListenClientUrls = [EtcdUrl.Parse("http://127.0.0.1:0")] });
+        using GrpcClient client = new(new Uri(member.Urls[0]));
+        await SucceedAsync(client, "UserAdd", new AuthUserAddRequest { Name = "root", Password = "secret" });
+        await SucceedAsync(client, "RoleAdd", new AuthRoleAddRequest { Name = "root" });
+        await SucceedAsync(client, "UserGrantRole", new AuthUserGrantRoleRequest { User = "root", Role = "root" });
+        await SucceedAsync(client, "AuthEnable", new AuthEnableRequest());
+
         await using TenetClient root = new(new TenetClientOptions { Endpoints = [member.PeerUrls[0]], User = "root", Password = "secret" });
-        Assert.Equal("bar", await root.GetAsync("foo"));
+        Assert.Single((await root.Invoker.UnaryAsync(ClusterMethods.MemberList, new MemberListRequest(), CallOptions.None)).Members);
+        using GrpcClient peer = new(new Uri(member.PeerUrls[0]));
+        GrpcResult login = await peer.CallAsync(Routes.Authenticate.Path, GrpcClient.Frame(new AuthenticateRequest { Name = "root", Password = "secret" }));
+        Assert.Equal(EtcdErrors.AuthNotEnabled.Message, login.Message);
     }
 
     [Theory]
@@ -68,7 +87,7 @@ public sealed class GrpcAtPeerUrlsTests : IDisposable
             ClientTls = new TlsSettings { CertFile = pair.CertFile, KeyFile = pair.KeyFile, TrustedCaFile = authority.File },
         });
         using GrpcClient grpc = new(new Uri(member.PeerUrls[0]));
-        await Assert.ThrowsAsync<HttpRequestException>(() => grpc.PutAsync());
+        Assert.Equal(StatusCode.Unimplemented, (await grpc.PutAsync()).Code);
     }
 
     private static async Task SucceedAsync(GrpcClient grpc, string method, Google.Protobuf.IMessage request) =>

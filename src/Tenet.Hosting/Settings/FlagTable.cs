@@ -173,7 +173,7 @@ internal static class FlagTable
         new("cipher-suites", Text, "", "Comma-separated names of the TLS 1.2 cipher suites to allow; empty means the operating system's choice.") { Shape = FlagShape.List },
         new("tls-min-version", Text, "TLS1.2", "Lowest TLS version to accept: TLS1.2 or TLS1.3."),
         new("tls-max-version", Text, "", "Highest TLS version to accept: TLS1.2 or TLS1.3; empty means the highest available."),
-        new("cors", Urls, "*", "Comma-separated origins whose web pages may call the HTTP API (CORS); * means all."),
+        new("cors", Urls, "", "Comma-separated origins whose web pages may call the HTTP API (CORS); * means all, and empty only the member's own."),
         new("host-whitelist", Text, "*", "Comma-separated host names that HTTP requests without TLS may use in their Host header; * or empty means all.")
             { Shape = FlagShape.List },
         new("same-user-only", Switch, "false", "Accept at the client URLs only programs on this machine that run as the same Unix user. It needs Linux. This flag is Tenet's own."),

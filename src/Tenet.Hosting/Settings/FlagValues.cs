@@ -105,8 +105,8 @@ internal sealed class FlagValues
         // An empty list means the default.
         if (value.Length == 0)
             return null;
-        // The only default that is not a list of URLs.
-        if (value == "*" && flag.Default == value)
+        // The only value that is not a list of URLs.
+        if (value == "*" && flag.Name == "cors")
             return null;
         try
         {

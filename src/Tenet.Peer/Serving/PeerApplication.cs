@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Calls;
+using Tenet.Transport.Listening;
 
 namespace Tenet.Peer.Serving;
 
@@ -39,8 +40,8 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
 
     private Task AnswerAsync(HttpContext http, string path)
     {
-        // Only browsers send this header, and no web page has business here.
-        if (http.Request.Headers.Origin.Count > 0)
+        // No web page has business here, whatever its origin.
+        if (WebPages.OriginOf(http.Request.Method, http.Request.Headers, http.Request.IsHttps).Length > 0)
             return Replies.ErrorAsync(http, StatusCodes.Status403Forbidden, "web pages may not call a peer URL");
         if (path == "/raft/probing")
             return Probing.AnswerAsync(http, transport.Options.Clock);

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
 using Tenet.Rpc.Gateway;
+using Tenet.Transport.Listening;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Http;
@@ -44,12 +45,13 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
     internal bool ChecksOnlyOrigin { get; init; }
 
     /// <summary>
-    /// Without TLS, the Host header must be on the allow list. An Origin header must be listed or the member's own. With TLS, gateway requests are
+    /// Without TLS, the Host header must be on the allow list. A page's origin must be listed or the member's own. With TLS, gateway requests are
     /// refused if the certificate's common name would be a user name, unless <see cref="ActsAsCertificate"/> accepts it.
     /// </summary>
     internal EndpointReply? Refuse(IFeatureCollection features, string path)
     {
-        IHeaderDictionary headers = features.GetRequiredFeature<IHttpRequestFeature>().Headers;
+        IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
+        IHeaderDictionary headers = request.Headers;
         TlsSession? tls = features.Get<TlsSession>();
         if (tls is null && !ChecksOnlyOrigin && !HostIsAllowed(headers.Host.ToString(), out string host))
         {
@@ -59,12 +61,12 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
         }
 
         // Browsers send simple requests and open WebSockets without asking, so CORS headers alone do not stop a page.
-        string origin = headers.Origin.ToString();
-        if (origin.Length > 0 && !IsListed(origin) && !IsOwn(origin, headers.Host.ToString(), isTls: tls is not null))
+        string origin = WebPages.OriginOf(request.Method, headers, isTls: tls is not null);
+        if (origin.Length > 0 && !IsListed(origin) && !IsOwn(origin, headers.Host.ToString(), isTls: tls is not null) && !IsOwnBehindProxy(origin, headers))
         {
             Log.Warn("rejecting HTTP request from a web page of another origin", new LogField("origin", origin));
             Report(features, path, $"origin {origin} is not in --cors");
-            return EndpointReply.Error(403, "Web pages of this origin may not call the member. To allow them, add the origin to --cors.");
+            return EndpointReply.Error(403, "Web pages of this origin may not call the member. To allow them, add the origin to --cors. If it names the member, add that name to --host-whitelist.");
         }
 
         if (tls?.CommonName is not { Length: > 0 } name || !MakesCalls(path))
@@ -93,6 +95,13 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
         response.AccessControlAllowOrigin = origin;
         response.AccessControlAllowHeaders = "accept, content-type, authorization";
     }
+
+    /// <summary>
+    /// Behind a reverse proxy, the origin of the member's own page differs from the Host. The browser then vouches for it in a header that no page can
+    /// set. That counts only for an origin that DNS rebinding cannot forge.
+    /// </summary>
+    private static bool IsOwnBehindProxy(string origin, IHeaderDictionary headers) =>
+        headers["Sec-Fetch-Site"] == "same-origin" && Uri.TryCreate(origin, UriKind.Absolute, out Uri? page) && (page.Scheme == Uri.UriSchemeHttps || page.IsLoopback);
 
     /// <summary>Browsers send certificates unasked, so the list of origins does not count here. No page can set or remove these headers.</summary>
     private bool IsFromForeignPage(IHeaderDictionary headers)

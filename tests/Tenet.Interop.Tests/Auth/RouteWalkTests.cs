@@ -129,8 +129,10 @@ public sealed class RouteWalkTests
             foreach (Route route in Guarded)
             {
                 // The proxy has none of Tenet's own services.
-                foreach (string door in route.Path.StartsWith("/tenetpb.", StringComparison.Ordinal) ? ["client", "peer", "gateway"] : (string[])["client", "peer", "proxy", "gateway"])
+                foreach (string door in route.Path.StartsWith("/tenetpb.", StringComparison.Ordinal) ? ["client", "gateway"] : (string[])["client", "proxy", "gateway"])
                     await DeniedAsync(caller, route, http, Grpc(doors.Urls[door], route, token));
+                if (route != Routes.MemberList && !(await AnswerAsync(http, Grpc(doors.Urls["peer"], route, token))).StartsWith("unknown ", StringComparison.Ordinal))
+                    _served.Add($"{caller} at the peer port: {route.Path}");
                 foreach (string path in GatewayBindings.ByPath.Where(binding => binding.Value == route.Path).Select(static binding => binding.Key))
                     await DeniedAsync(caller, route, http, Http(HttpMethod.Post, client + path, Request, token));
             }

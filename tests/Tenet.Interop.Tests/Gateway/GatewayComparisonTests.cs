@@ -5,7 +5,7 @@ namespace Tenet.Interop.Tests.Gateway;
 
 /// <summary>
 /// The same HTTP requests to real etcd 3.5.30 and to Tenet, for every binding of the gateway, good and bad: status, headers and body must be the
-/// same but for what <see cref="AcceptedDifference"/> lists. Identifiers come out equal, as both are told the same URLs.
+/// same but for what <see cref="AcceptedDifference"/> lists. Identifiers come out equal, as both are told the same URLs. Tenet gets etcd's default for <c>--cors</c>.
 /// </summary>
 public class GatewayComparisonTests(ITestOutputHelper output)
 {
@@ -27,7 +27,7 @@ public class GatewayComparisonTests(ITestOutputHelper output)
     {
         using Scratch scratch = new();
         Task<ServerProcess> startingEtcd = ServerProcess.StartAsync(Binaries.NewEtcd, scratch["etcd"]);
-        await using ServerProcess tenet = await ServerProcess.StartAsync(Binaries.Subject, scratch["tenet"]);
+        await using ServerProcess tenet = await ServerProcess.StartAsync(Binaries.Subject, scratch["tenet"], "--cors=*");
         await using ServerProcess etcd = await startingEtcd;
         using HttpClient http = new();
         Dictionary<AcceptedDifference, int> accepted = [];

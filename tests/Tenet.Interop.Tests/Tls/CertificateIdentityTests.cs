@@ -38,7 +38,7 @@ public sealed partial class CertificateIdentityTests
         string url = Ports.NextUrl("https");
         string metrics = Ports.NextUrl("https");
         MemberArguments member = new(scratch[name], url, Ports.NextUrl()) { MetricsUrl = metrics, ClientTls = MemberTls.Of(pair, authority.File) };
-        await using RunningProgram server = member.Alone().Start(binary, "--host-whitelist", "known.example");
+        await using RunningProgram server = member.Alone().Start(binary, "--host-whitelist", "known.example", "--cors=*");
         await server.ServesAsync();
         List<string> answers = [];
         async Task CtlAsync(string caller, params string[] arguments)

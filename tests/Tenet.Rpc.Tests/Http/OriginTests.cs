@@ -45,6 +45,23 @@ public sealed class OriginTests
     }
 
     [Theory]
+    [InlineData("GET", "rebound.example:2379", "Accept-Language: en", "403")]
+    [InlineData("HEAD", "rebound.example:2379", "Accept-Language: en", "403")]
+    [InlineData("GET", "advertised.example:2379", "Accept-Language: en", "200")]
+    [InlineData("GET", "allowed.example:2379", "Accept-Language: en", "200")]
+    [InlineData("GET", "10.0.0.1:2379", "Accept-Language: en", "200")]
+    [InlineData("POST", "any.example:2379", "Accept-Language: en", "200")]
+    [InlineData("POST", "10.0.0.1:2379", "Origin: https://proxy.example\r\nSec-Fetch-Site: same-origin", "200")]
+    [InlineData("POST", "10.0.0.1:2379", "Origin: http://localhost:8080\r\nSec-Fetch-Site: same-origin", "200")]
+    [InlineData("POST", "10.0.0.1:2379", "Origin: https://proxy.example\r\nSec-Fetch-Site: same-site", "403")]
+    [InlineData("POST", "rebound.example:2379", "Origin: http://rebound.example:2379\r\nSec-Fetch-Site: same-origin", "403")]
+    public async Task A_page_of_the_same_origin_is_served_unless_its_name_may_be_rebound(string method, string host, string headers, string status)
+    {
+        await using GatewayServer server = await GatewayServer.StartAsync(Access);
+        Assert.Equal(status, await StatusAsync(server, $"{method} /page HTTP/1.1\r\nHost: {host}\r\n{headers}\r\nContent-Length: 0\r\n\r\n"));
+    }
+
+    [Theory]
     [InlineData("https://member.example", "200")]
     [InlineData("http://listed.example:8080", "200")]
     [InlineData("http://member.example", "403")]
