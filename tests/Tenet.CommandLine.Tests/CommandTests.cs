@@ -160,7 +160,7 @@ public sealed class CommandTests
     {
         Invocation? seen = null;
         Command root = new("tool", "A tool.");
-        root.Add(new Command("run <command>", "Runs")
+        root.Add(new Command("run <command>...", "Runs")
         {
             IsInterspersed = false,
             Run = invocation =>

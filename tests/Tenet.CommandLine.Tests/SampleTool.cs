@@ -10,6 +10,7 @@ internal sealed class SampleTool
         Verbose = root.PersistentFlags.Switch("verbose", 'v', false, "say more");
         Get = new("get [options] <key>", "Gets a key")
         {
+            ArgumentsMax = Command.AnyNumber,
             Run = invocation =>
             {
                 Seen = invocation;

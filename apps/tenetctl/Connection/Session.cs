@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
@@ -24,7 +25,9 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>True for a command that etcdctl has, and that keeps its texts.</summary>
     private readonly bool _isEtcdctls;
     private string? _failedMethod;
-    private bool _hasWarned;
+
+    /// <summary>Whether a failed attempt was logged. The sessions for single endpoints share it.</summary>
+    private StrongBox<bool> _hasWarned = new();
 
     private Session(GlobalFlags flags, Invocation invocation, TenetClientOptions options)
     {
@@ -131,7 +134,7 @@ internal sealed class Session : IAsyncDisposable
     };
 
     /// <summary>Gets the same session for a single endpoint. As with <see cref="ClientInvoker.AtListed"/>, a login does not lose its TLS there.</summary>
-    public Session At(string endpoint, Invocation invocation) => new(_flags, invocation, WithEndpoints([endpoint])) { Endpoints = [endpoint] };
+    public Session At(string endpoint, Invocation invocation) => new(_flags, invocation, WithEndpoints([endpoint])) { Endpoints = [endpoint], _hasWarned = _hasWarned };
 
     /// <summary>
     /// Creates a client for another cluster, or another client for this one: with the timeouts and limits from the flags, but its own
@@ -170,7 +173,7 @@ internal sealed class Session : IAsyncDisposable
         string text = TextOf(exception);
 
         // In etcdctl's commands, only the warning has the cause.
-        if (_isEtcdctls && !_hasWarned && ConnectionFault.Of(exception) is not null)
+        if (_isEtcdctls && !_hasWarned.Value && ConnectionFault.Of(exception) is not null)
             Console.Error.Line($"warning: {Explain(exception)}");
 
         // etcdctl's error is the same for a write that was never sent.
@@ -249,7 +252,7 @@ internal sealed class Session : IAsyncDisposable
         // The commands explain the refusals of Tenet's own services themselves.
         if (attempt.Method.StartsWith("/tenetpb.", StringComparison.Ordinal) && attempt.Error.Code is StatusCode.Unimplemented or StatusCode.OutOfRange)
             return;
-        _hasWarned = true;
+        _hasWarned.Value = true;
         _log.WriteAttempt("warn", "retrying of unary invoker failed", attempt.Attempt, CallErrors.Full(attempt.Error));
     }
 
