@@ -243,12 +243,19 @@ public sealed class BoltDatabase : IDisposable
     /// <summary>The map of the newest state; null if it has none, or if it is not used. Changes under <c>_lock</c>.</summary>
     internal PageMap? Map { get; private set; }
 
+    /// <summary>True if a walk has found a checksum in each page in use. The next commit records that.</summary>
+    internal bool HasFoundAllChecksums { get; private set; }
+
     /// <summary>The number of pages that <see cref="AddChecksums"/> has to change.</summary>
     internal int PagesWithoutChecksum => _missing.Count;
 
     /// <summary>Finds the free pages by reading and verifying all others once. Only before the first write.</summary>
     /// <exception cref="CorruptionException">A page is damaged, or cannot be read.</exception>
-    internal void ScanPages(ILeafVisitor? visitor = null) => TakeFreePages(FreePageScan.Load(_newest.Pages, NewPrefetch(), visitor, _missing));
+    internal void ScanPages(ILeafVisitor? visitor = null)
+    {
+        TakeFreePages(FreePageScan.Load(_newest.Pages, NewPrefetch(), visitor, _missing));
+        HasFoundAllChecksums = !_missing.HasSeenAny;
+    }
 
     /// <summary>Gives checksums to the pages in which <see cref="ScanPages"/> has found none. Only before the first write.</summary>
     /// <param name="mayGrow">Says whether the file may grow by so many bytes. Only a page that is full to its end needs that.</param>
@@ -271,6 +278,13 @@ public sealed class BoltDatabase : IDisposable
         }
 
         _missing.Rewrite(this, mayGrow);
+        if (_missing.Count > 0)
+            return;
+
+        // A wrong claim would make a sound file look damaged, so it rests on a walk of its own.
+        MissingChecksums left = new();
+        FreePageScan.Load(_newest.Pages, NewPrefetch(), visitor: null, left);
+        HasFoundAllChecksums = !left.HasSeenAny;
     }
 
     /// <summary>Reads and verifies the same pages, and changes nothing.</summary>

@@ -69,6 +69,7 @@ public sealed class BoltWriteTransaction : BoltReadTransaction
                 Freelist = freelist,
                 HighWater = pages.HighWater,
                 TxId = TxId,
+                HasAllChecksums = meta.HasAllChecksums || Database.HasFoundAllChecksums || (NewFile.Is(meta) && Root.RootPage != meta.Root),
             };
             Database.Store(meta, pages, map, HasTime);
             Database.Publish(meta, pages.Extended, map);

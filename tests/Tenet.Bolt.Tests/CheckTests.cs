@@ -30,8 +30,7 @@ public sealed class CheckTests
         _file = _files.ReadAll();
 
         // As bbolt leaves them: these tests change what the pages say, not single bytes of them.
-        for (int page = 2; page < _file.Length / PageSize; page++)
-            At(page)[^8..].Clear();
+        EtcdPages.RemoveChecksums(_file);
         Span<byte> branch = At(_branch);
         _leaves = new int[BinaryPrimitives.ReadUInt16LittleEndian(branch[10..])];
         for (int i = 0; i < _leaves.Length; i++)

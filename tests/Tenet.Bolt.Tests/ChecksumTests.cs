@@ -53,6 +53,43 @@ public sealed class ChecksumTests
         Assert.InRange(noticed, 1, 100);
     }
 
+    /// <summary>Zeros take the checksum away with the content, so that the page looks like one of etcd.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_sector_of_zeros_is_reported_and_never_read(bool wasOfEtcd)
+    {
+        using (BoltDatabase database = _files.Open())
+        {
+            database.Write(static transaction =>
+            {
+                BoltBucket bucket = transaction.CreateBucket("b"u8);
+                for (int i = 0; i < 12; i++)
+                    bucket.Put(BitConverter.GetBytes(i), Databases.Bytes(new string('v', 1_000 * i)));
+            });
+        }
+
+        if (wasOfEtcd)
+        {
+            byte[] bare = _files.ReadAll();
+            EtcdPages.RemoveChecksums(bare);
+            _files.WriteFile(Databases.Path, bare);
+            using BoltDatabase database = _files.Open();
+            database.AddChecksums(static _ => true);
+            database.Write(static transaction => transaction.CreateBucket("c"u8));
+        }
+
+        byte[] file = _files.ReadAll();
+        Assert.True(file.AsSpan(8).StartsWith("\x04\0C1"u8) || file.AsSpan(4096 + 8).StartsWith("\x04\0C1"u8), "the claim has its stored form");
+        string content = ReadAll(file)!;
+        for (int at = 2 * 4096; at < 40 * 4096 && at < file.Length; at += 512)
+        {
+            byte[] changed = [.. file];
+            changed.AsSpan(at, 512).Clear();
+            Assert.True((ReadAll(changed) ?? content) == content, $"the sector at {at} is lost, and the content has changed");
+        }
+    }
+
     [Fact]
     public void A_value_that_looks_like_a_checksum_is_read_as_data()
     {
@@ -64,6 +101,7 @@ public sealed class ChecksumTests
         Assert.Equal("TnCk"u8, file.AsSpan(page + 4096 - 8, 4));
 
         // As another program writes it: the value ends with the page.
+        EtcdPages.ClearClaims(file);
         BitConverter.TryWriteBytes(file.AsSpan(page + 28), ValueBytes + 8);
         Assert.Contains($"= {ValueBytes + 8}:", ReadAll(file));
     }
@@ -125,13 +163,8 @@ public sealed class ChecksumTests
 
         byte[] written = _files.ReadAll();
         byte[] bare = [.. written];
-        for (int end = 3 * 4096; end <= bare.Length; end += 4096)
-        {
-            // Pages 2 and 3 are free by now.
-            if (end > 4 * 4096 && bare.AsSpan(end - 8).StartsWith("TnCk"u8))
-                bare.AsSpan(end - 8, 8).Clear();
-        }
-
+        EtcdPages.RemoveChecksums(bare);
+        EtcdPages.ClearClaims(written);
         Assert.NotEqual(written, bare);
         using (Foundation.Files.IFile file = _files.Open(Databases.Path, Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite))
         {

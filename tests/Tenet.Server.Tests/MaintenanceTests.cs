@@ -87,8 +87,7 @@ public sealed class MaintenanceTests
             first.Put("large", new string('x', 100_000) + "balance=1000");
         byte[] content = disk.ReadFile(Database);
         int at = content.AsSpan().IndexOf("balance=1000"u8);
-        int end = at + content.AsSpan(at).IndexOf("TnCk"u8);
-        content.AsSpan(end, 8).Clear();
+        EtcdPages.RemoveChecksums(content);
         disk.WriteFile(Database, content);
 
         TestMember.Started(disk).Dispose();

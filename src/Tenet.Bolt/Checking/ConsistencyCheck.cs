@@ -163,7 +163,7 @@ internal sealed class ConsistencyCheck
     {
         try
         {
-            PageChecksum.Verify(page, _pages.Path, _pages.OffsetOf(id));
+            PageChecksum.Verify(page, _pages.Meta.HasAllChecksums, _pages.Path, _pages.OffsetOf(id));
         }
         catch (CorruptionException damage)
         {

@@ -36,7 +36,7 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
     {
         ReadOnlySpan<byte> page = Unverified(id);
         if (verified is not null)
-            PageChecksum.Verify(page, path, OffsetOf(id));
+            PageChecksum.Verify(page, meta.HasAllChecksums, path, OffsetOf(id));
         return new PageView(page, path, OffsetOf(id));
     }
 
@@ -65,7 +65,7 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
         bool isBranch = PageHeader.Read(page).Flags == PageFlags.Branch;
         if (verified is null || (isBranch && verified.Contains(id)))
             return page;
-        PageChecksum.Verify(page, path, OffsetOf(id));
+        PageChecksum.Verify(page, meta.HasAllChecksums, path, OffsetOf(id));
         if (isBranch)
             verified.Add(id);
         return page;

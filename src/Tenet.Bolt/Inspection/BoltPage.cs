@@ -25,7 +25,7 @@ public sealed class BoltPage
     public string Type => PageFlags.NameOf(_header.Flags);
 
     /// <summary>The number of elements in the header.</summary>
-    public int Count => _header.Count;
+    public int Count => _header.Flags == PageFlags.Meta ? 0 : _header.Count;
 
     /// <summary>The number of continuation pages.</summary>
     public uint Overflow => _header.Overflow;

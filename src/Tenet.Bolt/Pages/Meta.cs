@@ -25,6 +25,12 @@ internal readonly record struct Meta(int PageSize, ulong Root, ulong Sequence, u
     private const uint Magic = 0xED0CDAED;
     private const uint Version = 2;
 
+    /// <summary>In the header's count, which every other writer sets to 0.</summary>
+    private const ushort AllChecksumsMark = 0x3143;
+
+    /// <summary>True if each page in use was seen to have a checksum. A page without one is then damaged, and not bbolt's.</summary>
+    public bool HasAllChecksums { get; init; }
+
     /// <summary>The size of this state in bytes (docs/spec/storage.md, 4.8).</summary>
     public long Size => (long)HighWater * PageSize;
 
@@ -51,6 +57,7 @@ internal readonly record struct Meta(int PageSize, ulong Root, ulong Sequence, u
             defect = new MetaDefect(PageHeader.Bytes + ChecksumAt, $"checksum {computed:x16}", $"{checksum:x16} (checksum error)");
         else
             defect = ReadFields(content, out meta);
+        meta = meta with { HasAllChecksums = defect is null && PageHeader.Read(page).Count == AllChecksumsMark };
         return defect is null;
     }
 
@@ -58,7 +65,7 @@ internal readonly record struct Meta(int PageSize, ulong Root, ulong Sequence, u
     public void WritePage(Span<byte> page, ulong pageId)
     {
         page.Clear();
-        new PageHeader(pageId, PageFlags.Meta, 0, 0).Write(page);
+        new PageHeader(pageId, PageFlags.Meta, HasAllChecksums ? AllChecksumsMark : default, 0).Write(page);
         Span<byte> content = page.Slice(PageHeader.Bytes, ContentBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(content, Magic);
         BinaryPrimitives.WriteUInt32LittleEndian(content[4..], Version);

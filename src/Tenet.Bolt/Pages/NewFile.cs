@@ -6,6 +6,9 @@ internal static class NewFile
     private const int Pages = 4;
     private const int SectorBytes = 512;
 
+    /// <summary>True for the state of a file without any commit.</summary>
+    public static bool Is(in Meta meta) => meta is { TxId: < 2, HighWater: Pages };
+
     public static byte[] Image(int pageSize)
     {
         byte[] image = new byte[Pages * pageSize];

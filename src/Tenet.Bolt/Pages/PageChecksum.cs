@@ -29,17 +29,17 @@ internal static class PageChecksum
     /// <summary>True if the content of a page takes the place of a checksum. With the mark there, it is damage that makes the content look so long.</summary>
     public static bool HasNoRoom(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt32LittleEndian(page[^Bytes..]) != Mark && EndsWithin(page, Bytes);
 
-    /// <summary>Checks a page with its continuation pages, if it has a checksum.</summary>
+    /// <summary>Checks a page with its continuation pages, if it has a checksum or must have one.</summary>
     /// <exception cref="CorruptionException">The page has changed since it was written.</exception>
-    public static void Verify(ReadOnlySpan<byte> page, string path, long offset)
+    public static void Verify(ReadOnlySpan<byte> page, bool isRequired, string path, long offset)
     {
         ReadOnlySpan<byte> end = page[^Bytes..];
-        if (BinaryPrimitives.ReadUInt32LittleEndian(end) != Mark)
+        if (BinaryPrimitives.ReadUInt32LittleEndian(end) != Mark && !isRequired)
             return;
         uint stored = BinaryPrimitives.ReadUInt32LittleEndian(end[sizeof(uint)..]);
         uint computed = Crc32C.Compute(page[..^Bytes]);
         // Content that extends into the last bytes may look like a checksum.
-        if (stored != computed && !EndsWithin(page, Bytes))
+        if (stored != computed && (isRequired || !EndsWithin(page, Bytes)))
             throw new CorruptionException(path, offset, $"a page with the checksum {stored:x8}", $"{computed:x8}");
     }
 

@@ -32,7 +32,7 @@ internal sealed class DatabaseTarget : FuzzTarget
     {
         byte[] bytes = [.. _files[random.Next(_files.Length)]];
         if (random.Chance(0.8))
-            RemoveChecksums(bytes);
+            EtcdPages.RemoveChecksums(bytes);
         bytes = random.Next(4) switch
         {
             0 => DamageMeta(random, bytes),
@@ -60,17 +60,6 @@ internal sealed class DatabaseTarget : FuzzTarget
         catch (Exception failure)
         {
             throw new FuzzFailedException($"a file of {bytes.Length} bytes", failure);
-        }
-    }
-
-    /// <summary>Makes the pages those of another program, so that damage is not found before its content is read.</summary>
-    private static void RemoveChecksums(byte[] bytes)
-    {
-        for (int end = 3 * PageBytes; end <= bytes.Length; end += PageBytes)
-        {
-            Span<byte> checksum = bytes.AsSpan(end - 8, 8);
-            if (checksum.StartsWith("TnCk"u8))
-                checksum.Clear();
         }
     }
 

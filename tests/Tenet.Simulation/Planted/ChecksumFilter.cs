@@ -20,6 +20,9 @@ internal sealed class ChecksumFilter(IFileSystem inner) : FileSystemFilter(inner
                     bytes.AsSpan((int)end - 8, 8).Clear();
             }
 
+            // A meta page must not claim them either.
+            if (offset is 0 or PageBytes && bytes.Length >= PageBytes)
+                bytes.AsSpan(10, 2).Clear();
             base.Write(bytes, offset);
         }
     }

@@ -121,6 +121,9 @@ public sealed class CheckpointTests
     public void Crashes_do_not_make_a_member_forget_that_a_page_without_a_checksum_has_changed()
     {
         Fill(_disk, 11);
+        byte[] ofEtcd = Content(_disk, StoreFixture.Path);
+        EtcdPages.RemoveChecksums(ofEtcd);
+        Store(_disk, StoreFixture.Path, ofEtcd);
         using (StoreFixture store = Open(_disk))
         {
             store.Put("k", "right");

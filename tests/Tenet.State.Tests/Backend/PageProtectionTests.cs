@@ -186,8 +186,7 @@ public sealed class PageProtectionTests
     private static void WriteAsEtcd(SimFileSystem disk, bool fillsPages = true)
     {
         byte[] content = disk.ReadFile(StoreFixture.Path);
-        content.AsSpan(80..PageBytes).Clear();
-        content.AsSpan((PageBytes + 80)..(2 * PageBytes)).Clear();
+        EtcdPages.ClearClaims(content);
         using (BoltDatabase database = BoltDatabase.Open(disk, StoreFixture.Path, new BoltOptions { ReadOnly = true }))
         using (BoltReadTransaction view = database.BeginRead())
         {

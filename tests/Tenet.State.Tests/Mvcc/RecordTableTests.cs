@@ -2,6 +2,7 @@ using System.Text;
 using Tenet.Foundation;
 using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Backends;
@@ -142,8 +143,13 @@ public class RecordTableTests
     [InlineData("moved")]
     public void Damage_in_a_page_without_a_checksum_is_found_and_not_served(string damage)
     {
-        using StoreFixture store = Filled();
-        Change(store, "k099", static (page, _) => page.AsSpan(^8).Clear());
+        SimFileSystem disk;
+        using (StoreFixture filled = Filled())
+            disk = (SimFileSystem)filled.Files;
+        byte[] content = disk.ReadFile(StoreFixture.Path);
+        EtcdPages.RemoveChecksums(content);
+        disk.WriteFile(StoreFixture.Path, content);
+        using StoreFixture store = new(disk);
         Scrub(store);
         Change(store, "k099", (page, at) => _ = damage switch
         {

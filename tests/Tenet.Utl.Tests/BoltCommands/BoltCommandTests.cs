@@ -100,7 +100,7 @@ public sealed class BoltCommandTests
         Assert.StartsWith("key", (await Run(files, "page-item", Path, leaf, "0", "--key-only")).Output, StringComparison.Ordinal);
         Assert.StartsWith("Error: leafPageElement: expected item index less than ", (await Run(files, "page-item", Path, leaf, "5000")).Errors, StringComparison.Ordinal);
         string dump = (await Run(files, "dump", Path, "0")).Output;
-        Assert.StartsWith("0000000 0000 0000 0000 0000 0400 0000 0000 0000\n0000010 edda 0ced 0200 0000 0010 0000 0000 0000\n", dump, StringComparison.Ordinal);
+        Assert.StartsWith("0000000 0000 0000 0000 0000 0400 4331 0000 0000\n0000010 edda 0ced 0200 0000 0010 0000 0000 0000\n", dump, StringComparison.Ordinal);
         Assert.EndsWith(" *\n0000ff0 0000 0000 0000 0000 0000 0000 0000 0000\n\n", dump, StringComparison.Ordinal);
     }
 

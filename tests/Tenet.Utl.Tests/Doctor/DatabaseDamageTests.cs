@@ -62,8 +62,9 @@ public sealed class DatabaseDamageTests
         int start = page.Bytes.Span.IndexOf(page.Item(0).Key.Span);
         files.FlipBit(Path, (long)branch * PageSize(files) + start + 7, 1);
 
-        // A page without the mark of a checksum is one that etcd has written.
-        files.FlipBit(Path, (long)(branch + 1) * PageSize(files) - 8, 0);
+        byte[] content = files.ReadFile(Path);
+        EtcdPages.RemoveChecksums(content);
+        files.WriteFile(Path, content);
         Assert.Equal(0, (await ToolRun.Of(files, "bbolt", "check", Path)).ExitCode);
         Finding finding = files.Examine().Only();
         Assert.Equal((Severity.Warning, (long?)branch * PageSize(files)), (finding.Severity, finding.Offset));

@@ -114,14 +114,7 @@ internal sealed class CrashedMember
     });
 
     /// <summary>Makes the database one that etcd wrote.</summary>
-    public void RemoveChecksums() => Change(Database, bytes =>
-    {
-        for (int end = PageBytes; end <= bytes.Length; end += PageBytes)
-        {
-            int count = end <= 2 * PageBytes ? PageBytes - 80 : bytes.AsSpan(end - 8).StartsWith("TnCk"u8) ? 8 : 0;
-            Array.Clear(bytes, end - count, count);
-        }
-    });
+    public void RemoveChecksums() => Change(Database, static bytes => EtcdPages.RemoveChecksums(bytes));
 
     /// <returns>Null if the command found nothing to save.</returns>
     public async Task<Salvaged?> TrySalvageAsync(params string[] flags)

@@ -55,8 +55,7 @@ public sealed class SnapshotRestoreTests
     {
         SimFileSystem files = WithSnapshot();
         byte[] image = files.ReadFile(File)[..^SHA256.HashSizeInBytes];
-        while (image.AsSpan().IndexOf("TnCk"u8) is var mark and >= 0)
-            image.AsSpan(mark, 8).Clear();
+        EtcdPages.RemoveChecksums(image);
         files.WriteFile(File, [.. image, .. SHA256.HashData(image)]);
         await RestoreAsync(files, Options);
         RecordingLog start = new();
