@@ -110,7 +110,8 @@ groups:
         annotations:
           summary: "{{ $labels.job }} refuses writes to a full prefix. tenetctl quota list shows which, and tenetctl top who writes."
       - alert: TenetKeyIndexNearlyFull
-        expr: tenet_memory_state_bytes / tenet_memory_state_max_bytes > 0.75
+        # The finding leaves out the history that upkeep gives up for writes.
+        expr: max by (job, instance) (tenet_finding_level{code=~"key-index-(nearly-)?full"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

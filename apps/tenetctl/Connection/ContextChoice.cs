@@ -13,6 +13,9 @@ internal static class ContextChoice
     /// <summary>Unlike the variables of etcdctl's flags, it gives way to its flag. So a printed command that names a context works in every shell.</summary>
     public const string Variable = "ETCDCTL_CONTEXT";
 
+    /// <summary>The typed endpoints of the <c>lock</c> or <c>watch</c> that has started this command. ETCDCTL_ENDPOINTS would be refused beside the command's own flag.</summary>
+    private const string InheritedEndpoints = "TENET_PARENT_ENDPOINTS";
+
     /// <summary>Fills in the flags that are not given, and warns of each variable or context that this sets aside.</summary>
     /// <exception cref="CommandException">The context is needed and cannot be read, or typed flags name another cluster than <c>--context</c>.</exception>
     public static void Complete(GlobalFlags flags, OutputWriter warnings)
@@ -20,6 +23,8 @@ internal static class ContextChoice
         if (flags.Context is { IsGiven: true, Value: "" })
             throw new CommandException(ExitCode.BadArguments, "empty string is passed to --context option");
         string? named = Named(flags);
+        if (named is null && flags.DiscoverySrv.Value.Length == 0 && !flags.Endpoints.IsGiven && flags.Variables[InheritedEndpoints] is string { Length: > 0 } inherited)
+            flags.Endpoints.Set(inherited);
         (string Name, ConnectionFile File)? context = named is null ? CurrentOf(flags, warnings) : Read(flags, named);
         flags.HasChosenContext = true;
         bool isUsed = context is var (name, file) && TryUse(flags, name, file, warnings);
@@ -34,10 +39,14 @@ internal static class ContextChoice
     /// <summary>The context of the flag or its variable; null if there is neither.</summary>
     public static string? Named(GlobalFlags flags) => flags.Context.IsGiven ? flags.Context.Value : flags.VariableOf(flags.Context);
 
-    /// <summary>The variables that give a user's command the typed context. Those that it sets aside have null, because they would win over its variable.</summary>
-    public static IEnumerable<(string Name, string? Value)> ForChild(GlobalFlags flags) => flags.Context.IsGiven
-        ? [(Variable, flags.UsedContext ?? ContextStore.Local), .. flags.OfContext.Select(static flag => (GlobalFlags.VariableName(flag), (string?)null))]
-        : [];
+    /// <summary>The variables that lead a user's command to the typed cluster. Those that would win over them have null.</summary>
+    public static IEnumerable<(string Name, string? Value)> ForChild(GlobalFlags flags, IEnumerable<string> endpoints)
+    {
+        if (flags.Context.IsGiven)
+            return [(Variable, flags.UsedContext ?? ContextStore.Local), .. flags.OfContext.Select(static flag => (GlobalFlags.VariableName(flag), (string?)null))];
+        bool isTyped = Array.Exists<Flag>([flags.Endpoints, flags.DiscoverySrv], flag => flag.IsGiven && !flags.IsFilled(flag) && !flags.IsFromVariable(flag));
+        return isTyped ? [(Variable, flags.UsedContext), (InheritedEndpoints, Csv(endpoints))] : [];
+    }
 
     /// <summary>True if <c>TENET_DIR</c> names a machine. As a variable, it wins over the current context.</summary>
     public static bool NamesMachine() => Environment.GetEnvironmentVariable(MachineLayout.Variable) is { Length: > 0 } directory && LocalMachine.IsIn(directory);
@@ -45,14 +54,16 @@ internal static class ContextChoice
     /// <summary>Gives each flag that is not given its value from the file. A certificate and its key come from the same place.</summary>
     public static void Fill(GlobalFlags flags, ConnectionFile file)
     {
-        // The flag reads its text as CSV.
-        flags.Fill(flags.Endpoints, string.Join(',', file.Endpoints.Select(static endpoint => $"\"{endpoint.Replace("\"", "\"\"", StringComparison.Ordinal)}\"")));
+        flags.Fill(flags.Endpoints, Csv(file.Endpoints));
         flags.Fill(flags.CaCert, file.CaCert);
         if (flags.Cert.IsGiven || flags.Key.IsGiven)
             return;
         flags.Fill(flags.Cert, file.Cert);
         flags.Fill(flags.Key, file.Key);
     }
+
+    /// <summary>The flag reads its text as CSV.</summary>
+    private static string Csv(IEnumerable<string> endpoints) => string.Join(',', endpoints.Select(static endpoint => $"\"{endpoint.Replace("\"", "\"\"", StringComparison.Ordinal)}\""));
 
     /// <summary>A context's certificate goes only to its own endpoints.</summary>
     private static bool TryUse(GlobalFlags flags, string name, ConnectionFile file, OutputWriter warnings)

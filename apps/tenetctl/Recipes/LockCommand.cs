@@ -133,7 +133,7 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
             throw new CommandException(ExitCode.Error, Waiting.Canceled);
         if (held.Lost.IsCancellationRequested)
             throw new CommandException(OwnExitCode.LockLost, "the command was not started, because the lock was lost");
-        (string, string?)[] variables = [("ETCD_LOCK_KEY", held.Key), ("ETCD_LOCK_REV", $"{held.FencingRevision}"), .. ContextChoice.ForChild(globals)];
+        (string, string?)[] variables = [("ETCD_LOCK_KEY", held.Key), ("ETCD_LOCK_REV", $"{held.FencingRevision}"), .. ContextChoice.ForChild(globals, session.Endpoints)];
         Task<ChildResult> running = ChildProcess.RunAsync(session.Console, command, variables, held.Lost);
         await ((Task)running).WaitAsync(held.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (held.Lost.IsCancellationRequested)

@@ -55,7 +55,7 @@ internal sealed class WatchPrinter(Session session, GlobalFlags globals) : IDisp
                 ("ETCD_WATCH_EVENT_TYPE", GoQuote.Text(WatchReports.Name(one.Type))),
                 ("ETCD_WATCH_KEY", GoQuote.Bytes(one.Kv.Key.Span)),
                 ("ETCD_WATCH_VALUE", GoQuote.Bytes(one.Kv.Value.Span)),
-                .. ContextChoice.ForChild(globals),
+                .. ContextChoice.ForChild(globals, session.Endpoints),
             ]);
         if (result.Problem is not { } problem)
             return;

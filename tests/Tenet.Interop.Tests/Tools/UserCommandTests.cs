@@ -55,6 +55,20 @@ public sealed class UserCommandTests : IDisposable
     }
 
     [TenetOnlyFact(WhatEtcdDoes)]
+    public async Task It_inherits_typed_endpoints_unless_it_names_its_own()
+    {
+        string output = await RunAsync("""
+            "${tool[@]}" context add prod --endpoints "$nowhere" >/dev/null
+            "${tool[@]}" context use prod >/dev/null
+            "${ctl[@]}" lock l -- "${tool[@]}" put site staging
+            ETCDCTL_CONTEXT=prod "${ctl[@]}" lock l -- "${tool[@]}" get site --print-value-only
+            "${ctl[@]}" lock l -- "${ctl[@]}" del site
+            "${ctl[@]}" lock l -- "${tool[@]}" --context prod --command-timeout 1s get site 2>&1 | grep -q "$nowhere" && echo prod
+            """);
+        Assert.Equal("OK\nstaging\n1\nprod\n", output);
+    }
+
+    [TenetOnlyFact(WhatEtcdDoes)]
     public async Task It_gets_the_request_to_end_and_has_the_lock_until_its_children_have_ended()
     {
         string output = await RunAsync("""
