@@ -1,11 +1,9 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
-using Tenet.App.CommandLine;
 using Tenet.CommandLine;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
-using Tenet.Hosting.Settings;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Features.Audit;

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Tenet.Client;
 using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Offline;
-using Tenet.Interop.Tests.Processes;
 using Cluster = Tenet.Interop.Tests.Clusters.Cluster;
 
 namespace Tenet.Interop.Tests.Field;

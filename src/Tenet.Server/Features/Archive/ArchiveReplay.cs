@@ -3,7 +3,6 @@ using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Raft;
 using Tenet.Server.Apply;
-using Tenet.Server.Messages;
 using Tenet.Server.Threads;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc;
