@@ -111,7 +111,7 @@ groups:
           summary: "{{ $labels.job }} refuses writes to a full prefix. tenetctl quota list shows which, and tenetctl top who writes."
       - alert: TenetKeyIndexNearlyFull
         # The finding leaves out the history that upkeep gives up for writes.
-        expr: max by (job, instance) (tenet_finding_level{code=~"key-index-(nearly-)?full"}) > 0
+        expr: tenet_memory_state_bytes / tenet_memory_state_max_bytes > 0.75 and on (job, instance) tenet_finding_level{code=~"key-index-(nearly-)?full"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:

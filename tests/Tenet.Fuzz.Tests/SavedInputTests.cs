@@ -89,7 +89,7 @@ public class SavedInputTests
         BitConverter.TryWriteBytes(freelist[16..], meta.Root);
 
         // As another program writes it, without a checksum.
-        freelist[^8..].Clear();
+        EtcdPages.RemoveChecksums(bytes);
         disk.WriteFile("/db", bytes);
         CorruptionException refused = Assert.Throws<CorruptionException>(() => BoltDatabase.Open(disk, "/db", options));
         Assert.Equal(("/db", (long)meta.Freelist * 4096, $"page {meta.Root}"), (refused.File, refused.Offset, refused.Found));

@@ -61,6 +61,8 @@ public sealed class StrayArgumentTests
             Assert.DoesNotContain("s3cret", text, StringComparison.Ordinal);
         }
 
-        Assert.All(program.Root.WithAllBelow().Where(static command => Several.ContainsKey(command.Path)), static command => Assert.Equal(Several[command.Path] ?? Command.AnyNumber, command.ArgumentsMax));
+        Assert.All(
+            program.Root.WithAllBelow().Where(static command => Several.ContainsKey(command.Path)),
+            static command => Assert.Equal(Several[command.Path] ?? Command.AnyNumber, command.ArgumentsMax));
     }
 }

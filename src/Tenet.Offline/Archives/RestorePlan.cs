@@ -36,7 +36,8 @@ internal sealed class RestorePlan
         Source = archive.NamedCluster.Length == 0 && _begun is not null
             ? _others.Find(_begun.Parent) ?? throw Taken()
             : resolver.Choose(_others, target);
-        if (_begun is not null && (_begun.Parent != Source.Cluster || _begun.RevisionBump != (bump ?? _begun.RevisionBump) || !(target.Index == _begun.Fork.Index || target.Revision == _begun.Fork.Revision)))
+        bool isOtherBump = bump is not null && bump != _begun?.RevisionBump;
+        if (_begun is not null && (_begun.Parent != Source.Cluster || isOtherBump || !(target.Index == _begun.Fork.Index || target.Revision == _begun.Fork.Revision)))
             throw Taken();
     }
 

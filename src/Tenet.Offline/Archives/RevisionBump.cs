@@ -11,7 +11,7 @@ internal sealed class RevisionBump(Timelines timelines, ArchivedState restored)
     private readonly long _highest = timelines.Relatives(restored.Timeline).Append(restored.Timeline).Max(static each => each.HighestRevision);
 
     /// <summary>At least half a step is left for writes that were never archived. Whole steps keep the number the same while the archive grows a little.</summary>
-    public ulong Enough => ((Behind + Rewind.Step / 2) / Rewind.Step + 1) * Rewind.Step;
+    public ulong Enough => ((Behind + RevisionJump.Step / 2) / RevisionJump.Step + 1) * RevisionJump.Step;
 
     private ulong Behind => (ulong)Math.Max(0, _highest - restored.State.Revision);
 

@@ -73,7 +73,7 @@ internal sealed class SalvagedSnapshot(IFileSystem files, Doubts doubts, Salvage
     private void RaiseRevision(string database)
     {
         using Backend backend = Backend.Open(files, database, new BackendOptions());
-        Rewind.Raise(backend, report.Revision, Rewind.Step, NoLog.Instance);
+        RevisionJump.Raise(backend, report.Revision, RevisionJump.Step, NoLog.Instance);
         backend.CommitNow();
         using MvccStore store = MvccStore.Restore(backend, new Lessor(backend, new LessorOptions()), SequentialRunner.Instance);
         doubts.Inexact.UnionWith(report.Doubtful);

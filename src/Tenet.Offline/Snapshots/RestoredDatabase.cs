@@ -63,10 +63,10 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
         long revision = options.Origin?.Fork.Revision ?? RevisionOf(backend);
 
         // Members that are restored one by one must agree, so their bump cannot depend on anything but the file.
-        ulong bump = options.RevisionBump ?? (map.Members.Count == 1 ? Rewind.BumpAlone(revision, options.Clock.GetUtcNow()) : Rewind.Step);
+        ulong bump = options.RevisionBump ?? (map.Members.Count == 1 ? RevisionJump.BumpAlone(revision, options.Clock.GetUtcNow()) : RevisionJump.Step);
         try
         {
-            Rewind.Raise(backend, revision, bump, log);
+            RevisionJump.Raise(backend, revision, bump, log);
         }
         catch (OverflowException tooHigh)
         {

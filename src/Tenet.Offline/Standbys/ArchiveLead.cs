@@ -28,7 +28,7 @@ internal sealed record ArchiveLead(string Report)
     /// <summary>The timeline of a cluster that begins with a state of its parent.</summary>
     public TimelineOrigin Origin(string cluster, string parent, ArchivePoint fork, DateTimeOffset now) => Timelines?.Find(parent) is { } timeline
         ? new(cluster, parent, timeline.Root, fork, new RevisionBump(Timelines, new ArchivedState(timeline, fork)).Enough, now)
-        : new(cluster, parent, parent, fork, Rewind.Step, now);
+        : new(cluster, parent, parent, fork, RevisionJump.Step, now);
 
     private bool Replaces(Entry own) =>
         Entries.Count > 0 && own.Index >= Entries[0].Index && own.Index <= Entries[^1].Index && Entries[(int)(own.Index - Entries[0].Index)].Term != own.Term;

@@ -162,6 +162,10 @@ tests:
   - name: TenetKeyIndexNearlyFull
     interval: 1m
     input_series:
+      - {series: 'tenet_memory_state_bytes{job="bad",instance="m1"}', values: '76x15'}
+      - {series: 'tenet_memory_state_max_bytes{job="bad",instance="m1"}', values: '100x15'}
+      - {series: 'tenet_memory_state_bytes{job="good",instance="m2"}', values: '95x15'}
+      - {series: 'tenet_memory_state_max_bytes{job="good",instance="m2"}', values: '100x15'}
       - {series: 'tenet_finding_level{job="bad",instance="m1",code="key-index-nearly-full"}', values: '2x15'}
       - {series: 'tenet_finding_level{job="good",instance="m2",code="key-index-nearly-full"}', values: '0x15'}
       - {series: 'tenet_finding_level{job="good",instance="m2",code="disk-slow"}', values: '2x15'}

@@ -8,7 +8,7 @@ namespace Tenet.Server.Startup;
 /// What a database needs when it goes on from an earlier state: after a restore, a salvage, a take-over or a forcing. Clients have seen revisions that it
 /// lacks. So its revision jumps beyond those, and its history counts as compacted. Watchers then read again, and no fencing token repeats.
 /// </summary>
-internal static class Rewind
+internal static class RevisionJump
 {
     /// <summary>More revisions than a cluster makes between two backups. It is also etcd's advice, so members that etcdutl restores with it agree.</summary>
     public const ulong Step = 1_000_000_000;
