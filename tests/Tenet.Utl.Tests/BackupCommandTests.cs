@@ -105,9 +105,9 @@ public sealed class BackupCommandTests
     {
         ToolRun run = await Run("restore", "--data-dir", "/new/place", "--to-revision", "50", Token);
         Assert.Equal(0, run.ExitCode);
-        Assert.Matches("^restored revision 50 of 2026-01-01T00:03:00.000Z to /new/place\nthe cluster [0-9a-f]+ begins at revision 1000000050\n$", run.Output);
+        string revision = Regex.Match(run.Output, "^restored revision 50 of 2026-01-01T00:03:00.000Z to /new/place\nthe cluster [0-9a-f]+ begins at revision ([0-9]{10,})\n$").Groups[1].Value;
         Assert.Equal(["member"], _files.List("/new/place"));
-        Assert.Contains(", 1000000050, 1000000050", (await ToolRun.Of(_files, "hashkv", "/new/place/member/snap/db")).Output, StringComparison.Ordinal);
+        Assert.EndsWith($", {revision}, {revision}\n", (await ToolRun.Of(_files, "hashkv", "/new/place/member/snap/db")).Output, StringComparison.Ordinal);
     }
 
     [Theory]

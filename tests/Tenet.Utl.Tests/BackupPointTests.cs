@@ -138,7 +138,7 @@ public sealed class BackupPointTests : IDisposable
     {
         foreach ((string moment, long revision) in new (string, long)[] { ("1", 1_000_000_001), (Ruined, 2_000_000_003), (Ruined, 3_000_000_003), ("latest", 4_000_000_003) })
         {
-            await Restore(moment);
+            await Restore(moment, Three);
             Assert.EndsWith($", {revision}, {revision}\n", (await ToolRun.Of(_files, "hashkv", "/new/member/snap/db")).Output, StringComparison.Ordinal);
             ArchiveRestored(members: 1);
         }

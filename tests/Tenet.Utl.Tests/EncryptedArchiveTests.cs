@@ -36,7 +36,7 @@ public sealed class EncryptedArchiveTests
     }
 
     [Theory]
-    [InlineData("give --bump-revision 1000000000", "--to-revision=6", "--bump-revision=1000", "--mark-compacted")]
+    [InlineData("the revision would go back", "--to-revision=6", "--bump-revision=1000", "--mark-compacted")]
     [InlineData("whose entry 4 is meant", "--to-index=4")]
     [InlineData("the archive begins later for the cluster c1f1", "--to-time=2026-12-26T23:53:24Z")]
     public async Task A_restore_that_is_in_doubt_is_refused(string reason, params string[] words)

@@ -334,7 +334,10 @@ internal sealed class Installation : IDisposable
             return;
         Evidence evidence = null!;
         IEnumerable<string> urls = record.Machines.Select(static machine => machine.PeerUrl);
-        Inquiry inquiry = new(Machine, record, TimeProvider.System, cancellation) { WouldForce = new ForcingOrder(Machine.Options.Member, OsFileSystem.Instance).IsOpen };
+        ForcingOrder order = new(Machine.Options.Member, OsFileSystem.Instance);
+        if (order.WhyIgnored is { } ignored)
+            throw new IOException($"nothing was changed, because {ignored}");
+        Inquiry inquiry = new(Machine, record, TimeProvider.System, cancellation) { WouldForce = order.IsOpen };
         await AsMemberAsync(async () => evidence = await inquiry.GatherAsync(urls, [], Verdict.Member));
         if (VerdictRule.Of(evidence) is { Standing: Standing.Refused } verdict)
             throw new IOException($"nothing was changed, because {verdict.Reason}");

@@ -21,7 +21,7 @@ internal sealed class TakeOverCommand(FlagSet flags, MemberRunner runMember)
                 Makes the standby on this machine a cluster of its own, after the loss of the main site, and starts it.
 
                 It says up to which time the standby has the data, adds the later writes that the archive has, and refuses while a quorum
-                answers. A main site that is only cut off goes on serving: stop it first. The revision jumps by a billion, so that watchers notice.
+                answers. A main site that is only cut off goes on serving: stop it first. The revision jumps far ahead, so that watchers notice.
                 The command can be repeated.
 
                 After tenet join it needs no flags, and restarts tenet.service. Otherwise stop the standby, and give its flags or its

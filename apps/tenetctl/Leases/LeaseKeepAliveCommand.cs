@@ -57,7 +57,7 @@ internal static class LeaseKeepAliveCommand
     private static async Task FollowAsync(Session session, long lease)
     {
         if (await KeepAsync(session, lease) is { } problem)
-            session.Console.Error.Line($"Warning: the lease is no longer kept alive: {TerminalText.Safe(problem)}");
+            throw new CommandException(ExitCode.BadConnection, $"the lease is no longer kept alive: {TerminalText.Safe(problem)}");
         if (session.Display.Format == OutputFormat.Simple)
             session.Console.Out.Line($"lease {lease:x16} expired or revoked.");
     }

@@ -6,7 +6,7 @@ using Tenet.Foundation.Processes;
 
 namespace Tenet.Ctl.Processes;
 
-/// <summary>Runs a user's command. It uses the output of this tool and has no input. Its end is told in Go's words.</summary>
+/// <summary>Runs a user's command. It uses the output of this tool. Its end is told in Go's words.</summary>
 internal static class ChildProcess
 {
     /// <summary>Go has -1 for a command that a signal has ended.</summary>
@@ -19,13 +19,13 @@ internal static class ChildProcess
     /// <param name="command">The program and its arguments.</param>
     /// <param name="variables">They are added to the environment. A null value removes one.</param>
     /// <param name="lost">
-    /// For a command that runs under a lock: it ends the process and its descendants. Such a command also gets this process's SIGTERM, and ends with it.
+    /// For a command that runs under a lock: it ends the process and its descendants. Such a command also gets this process's input and SIGTERM, and ends with it.
     /// </param>
     public static async Task<ChildResult> RunAsync(CommandConsole console, IReadOnlyList<string> command, IEnumerable<(string Name, string? Value)> variables, CancellationToken? lost = null)
     {
         console.Out.Flush();
         console.Error.Flush();
-        ProcessStartInfo start = new(command[0], command.Skip(1)) { RedirectStandardInput = true };
+        ProcessStartInfo start = new(command[0], command.Skip(1)) { RedirectStandardInput = lost is null };
         foreach ((string name, string? value) in variables)
         {
             if (value is null)
@@ -38,9 +38,10 @@ internal static class ChildProcess
         {
             using Termination? termination = lost is null ? null : new();
             using Process process = Programs.Start(start, isTyped: true, mayOutlive: lost is null);
-            process.StandardInput.Close();
             if (lost is { } loss)
                 await ProcessTree.WaitAsync(process, termination!.Token, loss);
+            else
+                process.StandardInput.Close();
             return await process.WaitForExitStatusAsync(CancellationToken.None) switch
             {
                 { Signal: not null } status => new(SignalledCode, $"signal: {Lowered(PosixProcess.SignalText(status.ExitCode - SignalBase))}"),

@@ -86,6 +86,10 @@ internal sealed class LockCommand(GlobalFlags globals, FlagSet flags)
     private async Task<int> RunAsync(Invocation invocation)
     {
         Check(invocation.Arguments);
+
+        // An unset variable must not hold the lock for ever.
+        if (invocation.ArgumentsBeforeDash > 0 && invocation.Arguments.Count == 1)
+            throw new CommandException(ExitCode.BadArguments, "there is no command after --. To hold the lock without one, leave -- out");
         Interruption.Prepare();
         foreach (Flag flag in _late.Distinct())
             Warn(invocation.Console, $"--{flag.Name} is taken as a flag of tenetctl, and the command does not get it. To pass it on, put -- before the command");

@@ -57,6 +57,8 @@ internal static class TxnCommand
         Prompt("failure requests (get, put, del):");
         foreach (string line in Block())
             request.Failure.Add(await RequestLine.ParseAsync(line, invocation));
+        if (!invocation.Console.InputIsTerminal && (invocation.Console.In.ReadAll(Math.Max(0, bytesLeft)) ?? throw GlobalFlags.InputTooLong()).AsSpan().ContainsAnyExcept(" \t\r\n"u8))
+            throw new CommandException(ExitCode.InvalidInput, "the input goes on after the third block, and nothing was sent. Each empty line ends a block, so look for one too many");
         return request;
 
         void Prompt(string text)

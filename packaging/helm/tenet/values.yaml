@@ -50,7 +50,7 @@ restore:
   snapshot:
     claim: ""
     file: ""
-    # What is added to the revision, so that watchers read again and no revision repeats. 0: the restore chooses a billion or more.
+    # What is added to the revision, so that watchers read again and no revision repeats. 0: the restore chooses.
     bumpRevision: 0
 
 # Goes on with the volumes and names of Bitnami's etcd chart. It stays set for the life of the cluster.

@@ -43,7 +43,7 @@ internal sealed class MomentRestore(ArchiveReader archive, MomentResolver resolv
 
     private TimelineOrigin Found(ArchivedState built)
     {
-        ulong bump = new RevisionBump(archive.Timelines, built).Choose(member.RevisionBump, archive.Log);
+        ulong bump = new RevisionBump(archive.Timelines, built, member.Members == 1 ? DateTimeOffset.UtcNow : null).Choose(member.RevisionBump, archive.Log);
         TimelineOrigin origin = new("", built.Timeline.Cluster, built.Timeline.Root, built.State, bump, DateTimeOffset.UtcNow);
         string cluster = ClusterOf(origin);
         if (archive.Timelines.Find(cluster) is not null)

@@ -17,6 +17,7 @@ internal sealed class RestorePlan
     private readonly Timelines _others;
     private readonly string _cluster;
     private readonly ulong? _bump;
+    private readonly bool _isAlone;
     private readonly TimelineOrigin? _begun;
 
     /// <param name="archive">The archive.</param>
@@ -30,7 +31,7 @@ internal sealed class RestorePlan
     {
         if (members > 1 && target.Revision is null && target.Index is null)
             throw Refusal("all members must begin with the same state: give each member the same --to, such as --to latest");
-        (_others, _cluster, _bump) = (archive.Timelines.Without(cluster), cluster, bump);
+        (_others, _cluster, _bump, _isAlone) = (archive.Timelines.Without(cluster), cluster, bump, members == 1);
         if (archive.Timelines.Find(cluster) is { } own)
             _begun = members > 1 && own.Origin is { } origin && !cluster.Equals(archive.NamedCluster, StringComparison.OrdinalIgnoreCase) ? origin : throw Taken();
         Source = archive.NamedCluster.Length == 0 && _begun is not null
@@ -50,7 +51,8 @@ internal sealed class RestorePlan
     {
         if (_begun is not null)
             return _begun.Fork.Index == state.Index ? _begun.AsRestored() : throw Taken();
-        return new TimelineOrigin(_cluster, Source.Cluster, Source.Root, state, new RevisionBump(_others, new ArchivedState(Source, state)).Choose(_bump, log), now);
+        ulong bump = new RevisionBump(_others, new ArchivedState(Source, state), _isAlone ? now : null).Choose(_bump, log);
+        return new TimelineOrigin(_cluster, Source.Cluster, Source.Root, state, bump, now);
     }
 
     private CommandException Taken() => Refusal(

@@ -6,12 +6,14 @@ using Tenet.Server.Startup;
 namespace Tenet.Offline.Archives;
 
 /// <summary>What a restore has to add to the revision, so that no client of any timeline sees it go back.</summary>
-internal sealed class RevisionBump(Timelines timelines, ArchivedState restored)
+/// <param name="timelines">The archive.</param>
+/// <param name="restored">The state.</param>
+/// <param name="aloneAt">The time, for a cluster of one; null for several members.</param>
+internal sealed class RevisionBump(Timelines timelines, ArchivedState restored, DateTimeOffset? aloneAt)
 {
     private readonly long _highest = timelines.Relatives(restored.Timeline).Append(restored.Timeline).Max(static each => each.HighestRevision);
 
-    /// <summary>At least half a step is left for writes that were never archived. Whole steps keep the number the same while the archive grows a little.</summary>
-    public ulong Enough => ((Behind + RevisionJump.Step / 2) / RevisionJump.Step + 1) * RevisionJump.Step;
+    public ulong Enough => RevisionJump.BumpOf(restored.State.Revision, _highest, aloneAt);
 
     private ulong Behind => (ulong)Math.Max(0, _highest - restored.State.Revision);
 
@@ -28,7 +30,7 @@ internal sealed class RevisionBump(Timelines timelines, ArchivedState restored)
         {
             throw new CommandException(
                 ExitCode.BadArguments,
-                $"another timeline has reached revision {_highest}, so the revision would go back: give --bump-revision {Enough}, or leave that flag out");
+                $"another timeline has reached revision {_highest}, so the revision would go back: leave --bump-revision out");
         }
 
         log.Warn(

@@ -37,7 +37,7 @@ internal sealed class RestoreFlags
         _name = command.Flags.Text("name", DefaultName, "Human-readable name for this member");
         _mapBytes = command.Flags.Unsigned(
             "initial-memory-map-size", DefaultMapBytes, "Initial memory map size of the database in bytes. It uses the default value if not defined or defined to 0");
-        _bump = command.Flags.Unsigned("bump-revision", 0, "How much to increase the latest revision after restore (a billion or more if none given). 0 keeps the history, for a copy that no client follows");
+        _bump = command.Flags.Unsigned("bump-revision", 0, "How much to increase the latest revision after restore (far beyond the lost writes if none given). 0 keeps the history, for a copy that no client follows");
         _markCompacted = command.Flags.Switch(
             "mark-compacted", false, "Mark the latest revision after restore as the point of scheduled compaction (required if --bump-revision > 0, disallowed otherwise). A restore without both flags does it too");
     }

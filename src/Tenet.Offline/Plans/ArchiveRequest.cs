@@ -69,7 +69,7 @@ internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRe
         ArchiveReader archive = Open(options, environment);
         ArchivedState built = Resolve(archive, database);
         ulong cluster = InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken).ClusterId;
-        ulong bump = new RevisionBump(archive.Timelines, built).Enough;
+        ulong bump = new RevisionBump(archive.Timelines, built, environment.Clock.GetUtcNow()).Enough;
         return new TimelineOrigin(HexId.Text(cluster), built.Timeline.Cluster, built.Timeline.Root, built.State, bump, environment.Clock.GetUtcNow());
     }
 

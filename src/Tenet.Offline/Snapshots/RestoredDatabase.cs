@@ -18,6 +18,7 @@ namespace Tenet.Offline.Snapshots;
 internal sealed class RestoredDatabase(IFileSystem files, ILog log)
 {
     private const long DefaultMapBytes = 10L << 30;
+    private const string EarlierJumps = "if the cluster was restored or forced after this snapshot was saved, clients have seen higher revisions. Then restore one member alone, and add the others";
 
     public void Found(string path, RestoreOptions options, InitialMap map, EntryId last)
     {
@@ -61,9 +62,9 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
 
         // Readers of the archive rely on a timeline beginning at its fork plus its bump.
         long revision = options.Origin?.Fork.Revision ?? RevisionOf(backend);
-
-        // Members that are restored one by one must agree, so their bump cannot depend on anything but the file.
-        ulong bump = options.RevisionBump ?? (map.Members.Count == 1 ? RevisionJump.BumpAlone(revision, options.Clock.GetUtcNow()) : RevisionJump.Step);
+        ulong bump = options.RevisionBump ?? RevisionJump.BumpOf(revision, highest: 0, map.Members.Count == 1 ? options.Clock.GetUtcNow() : null);
+        if (options.RevisionBump is null && map.Members.Count > 1)
+            log.Warn(EarlierJumps);
         try
         {
             RevisionJump.Raise(backend, revision, bump, log);

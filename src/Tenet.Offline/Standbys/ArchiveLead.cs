@@ -27,8 +27,8 @@ internal sealed record ArchiveLead(string Report)
 
     /// <summary>The timeline of a cluster that begins with a state of its parent.</summary>
     public TimelineOrigin Origin(string cluster, string parent, ArchivePoint fork, DateTimeOffset now) => Timelines?.Find(parent) is { } timeline
-        ? new(cluster, parent, timeline.Root, fork, new RevisionBump(Timelines, new ArchivedState(timeline, fork)).Enough, now)
-        : new(cluster, parent, parent, fork, RevisionJump.Step, now);
+        ? new(cluster, parent, timeline.Root, fork, new RevisionBump(Timelines, new ArchivedState(timeline, fork), now).Enough, now)
+        : new(cluster, parent, parent, fork, RevisionJump.BumpOf(fork.Revision, highest: 0, now), now);
 
     private bool Replaces(Entry own) =>
         Entries.Count > 0 && own.Index >= Entries[0].Index && own.Index <= Entries[^1].Index && Entries[(int)(own.Index - Entries[0].Index)].Term != own.Term;

@@ -17,6 +17,11 @@ internal sealed class ForcingOrder(MemberOptions options, IFileSystem files)
     /// <summary>True if the flag is set, and no start has carried it out.</summary>
     public bool IsOpen => options.ForceNewCluster && WholeFile.Read(files, _path) is not [];
 
+    /// <summary>Null unless the flag is set, and a start has carried it out.</summary>
+    public string? WhyIgnored => options.ForceNewCluster && !IsOpen
+        ? $"--force-new-cluster has acted at an earlier start, and is ignored. Take it out of the settings. To force a new cluster again, delete {_path} and restart"
+        : null;
+
     /// <summary>A refusal lasts. Otherwise a supervisor would repeat the start until the others are down for a moment, and then force their oldest data.</summary>
     /// <exception cref="MemberStartException">A peer has a leader, or had one at an earlier start.</exception>
     public async Task RequireLostClusterAsync(MemberEnvironment environment)
@@ -43,8 +48,8 @@ internal sealed class ForcingOrder(MemberOptions options, IFileSystem files)
     {
         if (IsOpen)
             WholeFile.Write(files, _path, []);
-        else if (options.ForceNewCluster)
-            log.Warn($"--force-new-cluster is ignored, because an earlier start had it. Take it out of the settings. To force a new cluster again, delete {_path} and restart");
+        else if (WhyIgnored is { } ignored)
+            log.Warn(ignored);
         else if (files.FileExists(_path))
             DurableName.Delete(files, _path);
     }

@@ -42,7 +42,7 @@ internal static class NewClusterForcing
 
         ConfState alone = new([member.MemberId]);
         data.Applier.RecordConfiguration(alone.Voters, [], [], [], autoLeave: false);
-        RevisionJump.Raise(backend, store.CurrentRevision, RevisionJump.BumpAlone(store.CurrentRevision, environment.Clock.GetUtcNow()), environment.Log);
+        RevisionJump.Raise(backend, store.CurrentRevision, RevisionJump.BumpOf(store.CurrentRevision, highest: 0, environment.Clock.GetUtcNow()), environment.Log);
         backend.SetLastApplied(new EntryId(term, ++index));
         backend.CommitNow();
 

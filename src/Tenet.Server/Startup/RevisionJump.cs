@@ -13,16 +13,27 @@ internal static class RevisionJump
     /// <summary>More revisions than a cluster makes between two backups. It is also etcd's advice, so members that etcdutl restores with it agree.</summary>
     public const ulong Step = 1_000_000_000;
 
-    /// <summary>Above a cluster's lasting rate of writes. Revisions stay below 2^53, which clients in JavaScript and Lua need.</summary>
-    private const long RevisionsPerSecond = 10_000;
+    /// <summary>Above a cluster's lasting rate of writes. Revisions keep to the 14 digits that clients in Lua print, for thirty years.</summary>
+    private const long RevisionsPerSecond = 100_000;
 
     private static readonly DateTimeOffset Epoch = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>
-    /// The bump of a member that need not agree with another. The same state may have been gone back to before, and nothing in it shows that. So the
-    /// revision also passes a number that grows with the clock.
-    /// </summary>
-    public static ulong BumpAlone(long revision, DateTimeOffset now) => Step + (ulong)Math.Max(0, (long)((now - Epoch).TotalSeconds * RevisionsPerSecond) - revision);
+    /// <summary>Chooses what is added to a revision.</summary>
+    /// <param name="revision">That of the state.</param>
+    /// <param name="highest">The highest that any cluster with this past is known to have made.</param>
+    /// <param name="now">Null for one of several members that are restored one by one. They must agree, so they cannot use the clock.</param>
+    /// <remarks>
+    /// The cluster may have gone back before, and no older state shows that. So a member that is alone jumps to a mark that grows with the clock, faster
+    /// than any cluster's revision. Each such jump passes all earlier ones. Otherwise at least half a step is left for unknown writes, and whole steps keep
+    /// the number the same while an archive grows a little.
+    /// </remarks>
+    public static ulong BumpOf(long revision, long highest, DateTimeOffset? now)
+    {
+        highest = Math.Max(highest, revision);
+        if (now > Epoch && (long)Step + (long)((now.Value - Epoch).TotalSeconds * RevisionsPerSecond) is var mark && mark > highest)
+            return (ulong)(mark - revision);
+        return (((ulong)(highest - revision) + Step / 2) / Step + 1) * Step;
+    }
 
     /// <summary>Raises the revision with an empty record, and schedules a compaction for the member's start. The caller commits.</summary>
     /// <param name="backend">The database.</param>

@@ -104,9 +104,7 @@ public sealed class FailedConnectionTests
             if (await Task.WhenAny(running, Task.Delay(Eventually.Limit)) != running)
                 return $"{line} still waits";
             (int code, string text) = await running;
-
-            // Like etcdctl's, it ends with 0 when it has lost its lease.
-            return (code != 0 || text.Contains("no longer kept alive", StringComparison.Ordinal)) && text.Contains(cause, StringComparison.Ordinal) ? null : $"{line} ends with {code}: {text}";
+            return code != 0 && text.Contains(cause, StringComparison.Ordinal) ? null : $"{line} ends with {code}: {text}";
         }));
 
         Assert.True(wrong.All(static one => one is null), string.Join("\n\n", wrong.OfType<string>()));

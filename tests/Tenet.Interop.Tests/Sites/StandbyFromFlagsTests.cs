@@ -23,7 +23,7 @@ public sealed class StandbyFromFlagsTests : IDisposable
         Directory.CreateDirectory(_scratch["n2/member.staging"]);
         Directory.Move(_scratch["n2/member"], _scratch["n2/member.staging/member"]);
         Directory.Move(_scratch["log"], _scratch["log.staging"]);
-        Assert.Contains("from 2 to 1000000002", (await TakeOverAsync()).Output);
+        Assert.Matches("from 2 to [0-9]{10,}", (await TakeOverAsync()).Output);
         Assert.Contains("has taken over already", (await TakeOverAsync()).Output);
 
         await using RunningProgram taken = Start(["take-over", "--", .. Standby]);

@@ -93,7 +93,7 @@ public sealed class TwoSitesTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.InRange(took.Elapsed.TotalSeconds, 0, 30);
         Assert.Contains($"acknowledged before {(await File.ReadAllTextAsync(note)).Split(' ')[3][..19]}", _far.Member!.Log);
         Assert.Equal($"{round}", await _far.ControlAsync("get", "before", "--print-value-only"));
-        Assert.Equal(revision + 1_000_000_001, (long)(await StatusAsync(_far))["header"]!["revision"]!);
+        Assert.InRange((long)(await StatusAsync(_far))["header"]!["revision"]!, revision + 100_000, long.MaxValue);
         Assert.Contains("compacted", (await _far.TryControlAsync("watch", "before", $"--rev={revision + 1}")).Errors);
         Assert.Equal("app\nroot", await _far.ControlAsync("user", "list"));
         Assert.Contains("/limited/", await _far.ControlAsync("quota", "list"));

@@ -69,6 +69,18 @@ public sealed class UserCommandTests : IDisposable
     }
 
     [TenetOnlyFact(WhatEtcdDoes)]
+    public async Task It_gets_the_input_and_nothing_that_was_typed_is_dropped()
+    {
+        string output = await RunAsync("""
+            echo piped | "${ctl[@]}" lock l -- cat
+            "${ctl[@]}" lock l --wait 0 -- $unset; echo $?
+            printf '\nput a 1\n\n\nput b 1\n\n' | "${ctl[@]}" txn; echo $?
+            "${ctl[@]}" get a
+            """);
+        Assert.Equal("piped\n128\n3\n", output);
+    }
+
+    [TenetOnlyFact(WhatEtcdDoes)]
     public async Task It_gets_the_request_to_end_and_has_the_lock_until_its_children_have_ended()
     {
         string output = await RunAsync("""

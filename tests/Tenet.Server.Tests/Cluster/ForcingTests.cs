@@ -27,19 +27,22 @@ public sealed class ForcingTests
     }
 
     [Fact]
-    public void A_second_forcing_of_the_same_data_passes_the_first()
+    public void Each_forcing_passes_all_earlier_ones_also_from_older_data()
     {
         SimFileSystem disk = new();
         TestMember.Started(disk).Dispose();
-        long RevisionAt(int second)
+        SimFileSystem older = disk.Clone();
+        long RevisionAt(int second, SimFileSystem data)
         {
+            data.DeleteFile(Note);
             VirtualClock clock = new(new DateTimeOffset(2030, 1, 1, 0, 0, second, TimeSpan.Zero));
-            using TestMember member = new(disk.Clone(), static options => options with { ForceNewCluster = true }, clock: clock);
+            using TestMember member = new(data, static options => options with { ForceNewCluster = true }, clock: clock);
             member.Run(member.Member.Ready);
             return member.Put("a", "1").Header.Revision;
         }
 
-        Assert.InRange(RevisionAt(10) - RevisionAt(0), 50_000, 200_000);
+        (long first, long second, long third) = (RevisionAt(0, disk), RevisionAt(10, disk), RevisionAt(20, older));
+        Assert.All([second - first, third - second], static jump => Assert.InRange(jump, 500_000, 2_000_000));
     }
 
     [Fact]

@@ -92,7 +92,7 @@ public sealed class SnapshotRestoreTests
     public async Task A_cluster_of_one_passes_an_earlier_restore_of_the_same_file()
     {
         DateTimeOffset now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
-        Assert.Equal(600_000, await RevisionAfterAsync(Options, now.AddMinutes(1)) - await RevisionAfterAsync(Options, now));
+        Assert.Equal(6_000_000, await RevisionAfterAsync(Options, now.AddMinutes(1)) - await RevisionAfterAsync(Options, now));
         Assert.Equal(1_000_000_103, await RevisionAfterAsync(Options, DateTimeOffset.UnixEpoch));
     }
 
