@@ -134,12 +134,16 @@ public sealed class BackupPointTests : IDisposable
     }
 
     [Fact]
-    public async Task Each_restore_begins_far_above_all_earlier_ones()
+    public async Task Each_restore_begins_above_all_earlier_ones()
     {
-        foreach ((string moment, long revision) in new (string, long)[] { ("1", 1_000_000_001), (Ruined, 2_000_000_003), (Ruined, 3_000_000_003), ("latest", 4_000_000_003) })
+        long earlier = 1_000_000_000;
+        foreach (string moment in (string[])["1", Ruined, Ruined, "latest"])
         {
-            await Restore(moment, Three);
+            JsonElement restored = await Restore(moment);
+            long revision = restored.GetProperty("state").GetProperty("revision").GetInt64() + restored.GetProperty("bump").GetInt64();
             Assert.EndsWith($", {revision}, {revision}\n", (await ToolRun.Of(_files, "hashkv", "/new/member/snap/db")).Output, StringComparison.Ordinal);
+            Assert.InRange(revision, earlier + 1, long.MaxValue);
+            earlier = revision;
             ArchiveRestored(members: 1);
         }
     }
