@@ -98,8 +98,7 @@ public sealed class RouteWalkTests
         {
             byte[] first = new byte[4096];
             int length = await (await response.Content.ReadAsStreamAsync()).ReadAtLeastAsync(first, 6, throwOnEndOfStream: false).AsTask().WaitAsync(Eventually.Limit);
-            if (length > 0)
-                return Encoding.UTF8.GetString(first, 0, length);
+            return length > 0 ? Encoding.UTF8.GetString(first, 0, length) : GrpcClient.StatusOf(response).Text;
         }
 
         string body = await response.Content.ReadAsStringAsync().WaitAsync(Eventually.Limit);

@@ -73,7 +73,6 @@ public sealed class BadDayTests
         await Eventually.TrueAsync("both are recorded", async _ => (await first.ControlAsync("ca", "status")).Contains("n1, n2", StringComparison.Ordinal));
         await first.ControlAsync("snapshot", "save", first["saved.db"]);
         await Task.WhenAll(first.Member!.KillAsync(), second.Member!.KillAsync());
-        string settings = await File.ReadAllTextAsync(first["tenet.yaml"]);
         if (isRestored)
         {
             Directory.Delete(first["data/member"], recursive: true);
@@ -90,9 +89,6 @@ public sealed class BadDayTests
         {
             await File.AppendAllTextAsync(first["tenet.yaml"], "force-new-cluster: true\n");
             await first.ServeAsync("init");
-            await using Installed third = new("n3");
-            await third.RefusesAsync("Take that line out", "join", old);
-            await File.WriteAllTextAsync(first["tenet.yaml"], settings);
             await first.ControlAsync("token", "list");
             Assert.Equal(1, await second.Start("join", old).EndsAsync());
             Assert.Contains("force-new-cluster has taken over", second.Member.Log);
@@ -104,6 +100,16 @@ public sealed class BadDayTests
         await second.ServeAsync("join", token);
         ToolResult repeated = await second.SetUpAsync("join", await first.ControlAsync("token", "create"));
         Assert.True(repeated.ExitCode == 0, $"{repeated}");
+        if (isRestored)
+            return;
+
+        // The line is still in the settings.
+        await first.Member!.StopAsync();
+        Assert.Equal(1, await first.Start("init", "--backup-url", first.Archive()).EndsAsync());
+        Assert.Contains("has acted at an earlier start", first.Member.Log);
+        await first.ServeAsync("init");
+        Assert.Contains("n2", await first.ControlAsync("member", "list"), StringComparison.Ordinal);
+        await second.ControlAsync("put", "a", "1");
     }
 
     [Fact]
