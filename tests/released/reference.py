@@ -21,6 +21,10 @@ class Flag(NamedTuple):
     default: str | None
 
 
+# The release notes have the step for each.
+CHANGED = {("tenet", "--cors"): Flag("", "")}
+
+
 def read_page(program, page):
     """Maps each command, such as "tenetctl user add", to its flags by their spellings."""
     commands = {program: {}}
@@ -84,7 +88,7 @@ def faults(commands, today, scripts):
             yield f"{command} is gone"
             continue
         for name, flag in flags.items():
-            if today[command].get(name) != flag:
+            if today[command].get(name) != CHANGED.get((command, name), flag):
                 yield f"{command} {name} was {flag}, and is {today[command].get(name, 'gone')}"
         yield from refusals(command, commands)
         yield from lost_abbreviations(command, commands)
