@@ -149,7 +149,11 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
             }
             """);
         await window.Page.RouteAsync("**/v3/**", async route =>
-            await route.FulfillAsync(new() { Response = await route.FetchAsync(new() { Url = other.Urls[0] + new Uri(route.Request.Url).AbsolutePath }) }));
+        {
+            // The browser adds this header after the point at which a test can intercept, and a proxy passes it on.
+            Dictionary<string, string> headers = new(route.Request.Headers) { ["sec-fetch-site"] = "same-origin" };
+            await route.FulfillAsync(new() { Response = await route.FetchAsync(new() { Url = other.Urls[0] + new Uri(route.Request.Url).AbsolutePath, Headers = headers }) });
+        });
         // The page trusts an answer for a second.
         await window.Page.EvaluateAsync("() => { const now = performance.now.bind(performance); performance.now = () => now() + 2000; }");
         await Store.Kv.PutAsync("/watched", "1");

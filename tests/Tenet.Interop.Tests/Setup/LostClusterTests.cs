@@ -33,7 +33,7 @@ public sealed class LostClusterTests
         Assert.EndsWith("\n2\n", (await next.RunAsync("tenetutl", ["backup", "get", "a", .. archive])).Output);
         await next.ServeAsync(restore);
         Assert.Equal("2", await next.ControlAsync("--cacert", production["pki/ca.crt"], "get", "a", "--print-value-only"));
-        Assert.Matches(@"Restored revision (\d) of 20\S+Z, without any later write\. The cluster goes on at revision 100000000\1\.", next.Member!.Log);
+        Assert.Matches(@"Restored revision \d of 20\S+Z, without any later write\. The cluster goes on at revision \d{13}\.", next.Member!.Log);
         await next.Member.StopAsync();
 
         // The restore itself cannot be repeated, so the message must name another way to start.

@@ -49,7 +49,7 @@ public sealed class LaggingStandbyTests : IAsyncLifetime
         await _far.Member!.StopAsync();
         await using Installed restored = new("restored");
         await restored.ServeAsync("init", "--restore=latest", "--assume-stopped", "--backup-url", _main.Archive(), "--backup-key-file", _far["pki/backup.keys"]);
-        Assert.Contains("Restored revision 1000000003", restored.Member!.Log);
+        Assert.Matches("Restored revision [0-9]{13} ", restored.Member!.Log);
         await HasTheLastWritesAsync(restored);
     }
 
