@@ -21,6 +21,7 @@ internal sealed class AnswerLines(Stream output, CancellationTokenSource ended) 
     private readonly ArrayBufferWriter<byte> _unsent = new();
     private readonly SemaphoreSlim _writing = new(1);
     private volatile string _progress = "";
+    private bool _hasEnded;
 
     public void Report(string progress) => _progress = progress;
 
@@ -44,13 +45,13 @@ internal sealed class AnswerLines(Stream output, CancellationTokenSource ended) 
 
     public Task ItemAsync(Action<Utf8JsonWriter> fields) => WriteAsync("result", json => json.WriteObject("item", fields), isUrgent: false);
 
-    public Task EndAsync(ulong clusterId, Action<Utf8JsonWriter> fields) => WriteAsync("result", isUrgent: true, fields: json =>
+    public Task EndAsync(ulong clusterId, Action<Utf8JsonWriter> fields) => WriteAsync("result", isUrgent: true, isLast: true, fields: json =>
     {
         json.WriteObject("header", header => header.WriteString("cluster_id", clusterId.ToString(CultureInfo.InvariantCulture)));
         json.WriteObject("end", fields);
     });
 
-    public Task FailAsync(StatusCode code, string message) => WriteAsync("error", isUrgent: true, fields: json =>
+    public Task FailAsync(StatusCode code, string message) => WriteAsync("error", isUrgent: true, isLast: true, fields: json =>
     {
         json.WriteNumber("code", (int)code);
         json.WriteString("message", message);
@@ -64,12 +65,16 @@ internal sealed class AnswerLines(Stream output, CancellationTokenSource ended) 
         return work.IsCompleted;
     }
 
-    private async Task WriteAsync(string name, Action<Utf8JsonWriter> fields, bool isUrgent)
+    private async Task WriteAsync(string name, Action<Utf8JsonWriter> fields, bool isUrgent, bool isLast = false)
     {
         await _writing.WaitAsync(ended.Token);
         try
         {
+            // Progress can fall due while the work writes its last line.
+            if (_hasEnded)
+                return;
             Append(name, fields);
+            _hasEnded = isLast;
             if (isUrgent || _unsent.WrittenCount >= PieceBytes)
                 await SendAsync();
         }
