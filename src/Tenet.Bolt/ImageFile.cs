@@ -11,7 +11,7 @@ internal static class ImageFile
 {
     /// <summary>Verifies all pages in use.</summary>
     /// <param name="file">The copy. Nobody else uses it.</param>
-    /// <param name="addsChecksums">True to add those for which a page has room, without a sync.</param>
+    /// <param name="addsChecksums">True to add those for which a page has space, without a sync.</param>
     /// <exception cref="CorruptionException">The file is damaged, or is no database.</exception>
     public static void Verify(IFile file, bool addsChecksums)
     {

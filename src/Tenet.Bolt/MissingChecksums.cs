@@ -17,14 +17,14 @@ internal sealed class MissingChecksums
 
     private const double FillPercent = 0.9;
 
-    private readonly List<ulong> _withRoom = [];
+    private readonly List<ulong> _withSpace = [];
     private readonly Queue<FullPage> _full = [];
 
     /// <summary>True if a page had no checksum, also one whose end only damage explains. Such a page gets none.</summary>
     public bool HasSeenAny { get; private set; }
 
     /// <summary>The number of pages that wait for a checksum.</summary>
-    public int Count => _withRoom.Count + _full.Count;
+    public int Count => _withSpace.Count + _full.Count;
 
     /// <summary>Looks at a page that has just been read, in the tree with this root.</summary>
     public void Note(PageSource pages, ulong root, ulong id)
@@ -34,21 +34,21 @@ internal sealed class MissingChecksums
             return;
         HasSeenAny = true;
         if (PageChecksum.IsMissing(page))
-            _withRoom.Add(id);
-        else if (PageChecksum.HasNoRoom(page))
+            _withSpace.Add(id);
+        else if (PageChecksum.HasNoSpace(page))
             _full.Enqueue(new FullPage(root, pages.PageAgain(id).Key(0).ToArray(), page.Length));
     }
 
     /// <summary>
-    /// Writes the checksums for which a page has room, without a sync. That takes no space. Each lies within one sector and replaces zeros, so after a
+    /// Writes the checksums for which a page has space, without a sync. The file does not grow. Each lies within one sector and replaces zeros, so after a
     /// crash a page has its checksum or has none.
     /// </summary>
     public void WriteInPlace(IFile file, PageSource pages)
     {
-        _withRoom.Sort();
+        _withSpace.Sort();
         PagePrefetch prefetch = new(file, pages.Meta.PageSize);
         Span<byte> end = stackalloc byte[PageChecksum.Bytes];
-        for (ReadOnlySpan<ulong> next = [.. _withRoom]; !next.IsEmpty; next = next[1..])
+        for (ReadOnlySpan<ulong> next = [.. _withSpace]; !next.IsEmpty; next = next[1..])
         {
             prefetch.Fetch(next, 1);
             ReadOnlySpan<byte> page = pages.Unverified(next[0]);
@@ -57,10 +57,10 @@ internal sealed class MissingChecksums
             file.Write(end, pages.OffsetOf(next[0]) + page.Length - end.Length);
         }
 
-        _withRoom.Clear();
+        _withSpace.Clear();
     }
 
-    /// <summary>Writes the pages without room again, in ordinary commits that change no record. Nothing else may have been committed since they were noted.</summary>
+    /// <summary>Writes the pages without space again, in ordinary commits that change no record. Nothing else may have been committed since they were noted.</summary>
     /// <param name="database">Their database.</param>
     /// <param name="mayGrow">Says before each commit whether the file may grow by so many bytes.</param>
     public void Rewrite(BoltDatabase database, Func<long, bool> mayGrow)

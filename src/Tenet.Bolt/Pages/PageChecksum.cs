@@ -27,7 +27,7 @@ internal static class PageChecksum
     public static bool IsMissing(ReadOnlySpan<byte> page) => !page[^Bytes..].ContainsAnyExcept((byte)0) && !EndsWithin(page, Bytes);
 
     /// <summary>True if the content of a page takes the place of a checksum. With the mark there, it is damage that makes the content look so long.</summary>
-    public static bool HasNoRoom(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt32LittleEndian(page[^Bytes..]) != Mark && EndsWithin(page, Bytes);
+    public static bool HasNoSpace(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt32LittleEndian(page[^Bytes..]) != Mark && EndsWithin(page, Bytes);
 
     /// <summary>Checks a page with its continuation pages, if it has a checksum or must have one.</summary>
     /// <exception cref="CorruptionException">The page has changed since it was written.</exception>

@@ -42,7 +42,7 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
         long mapBytes = options.InitialMapBytes == 0 ? DefaultMapBytes : (long)Math.Min(options.InitialMapBytes, long.MaxValue / 2);
         using BoltDatabase database = BoltDatabase.Open(files, path, new BoltOptions { InitialMapBytes = mapBytes, LockTimeout = TimeSpan.Zero });
 
-        // The snapshot's own checksum ends here. The member rewrites the few pages without room, because only it knows its quota.
+        // The snapshot's own checksum ends here. The member rewrites the few pages without space, because only it knows its quota.
         database.AddChecksums(mayGrow: static _ => false);
         using BoltWriteTransaction transaction = database.BeginWrite();
         log.Info("Trimming membership information from the backend...");
