@@ -1,4 +1,4 @@
-"""Power cuts under writes, compactions and defragmentations lose no acknowledged write. Without fsync, the same cut must lose some.
+"""Power cuts under writes, compactions and defragmentations lose no acknowledged write, and no line of the audit log. Without fsync, the same cut must lose some.
 
 usage: power-cuts:ARCHITECTURE:FILE_SYSTEM:CUTS
 """
@@ -72,6 +72,19 @@ def lost_after_start(guest: Guest, *flags: str) -> list[str]:
     return missing(acknowledged, guest.start_member(*flags).records("k/"))
 
 
+def cut_audit_log(guest: Guest) -> None:
+    """Strict mode gives a line more time than the default, which an emulated disk can need."""
+    earlier = set(acknowledged)
+    guest.stop_member()
+    guest.start_member(*FLAGS, "--audit-log=/data/audit.log", "--audit-log-strict")
+    with load_until_cut(guest, write, write, write):
+        await_more("writes", acknowledged, 50)
+    assert not lost_after_start(guest, *FLAGS)
+    recorded = guest.sh("""awk -F '"key":"|"}' '/"outcome":"ok"/ {print $2}' /data/audit.log""").split()
+    lost = acknowledged.keys() - earlier - set(recorded)
+    assert not lost, f"the audit log lacks {len(lost)} of {len(acknowledged) - len(earlier)} acknowledged writes"
+
+
 def main(architecture: str, file_system: str, cuts: int) -> None:
     with Guest(architecture, file_system) as guest:
         guest.boot()
@@ -83,6 +96,7 @@ def main(architecture: str, file_system: str, cuts: int) -> None:
                 await_more("writes", acknowledged, random.randrange(1, 300) if cut else 1)
             lost = lost_after_start(guest, *FLAGS)
             assert not lost, f"cut {cut + 1} has lost {len(lost)} of {len(acknowledged)} acknowledged writes, such as {lost[0]}"
+        cut_audit_log(guest)
         kept = len(acknowledged)
 
         # The control has no upkeep. Without fsync, that can leave files with which no member starts, and then no write could be counted.

@@ -50,7 +50,7 @@ internal static class AuditOutputs
                 return;
             }
 
-            using RotatingFile file = new(path, rotation, TimeProvider.System);
+            using RotatingFile file = new(path, rotation, TimeProvider.System) { IsDurable = true };
             file.Write(lines);
         }
     }

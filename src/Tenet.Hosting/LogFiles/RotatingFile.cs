@@ -33,7 +33,7 @@ internal sealed class RotatingFile : Stream
         _stem = Path.GetFileNameWithoutExtension(_path) + "-";
         _rotation = rotation;
         _time = time;
-#pragma warning disable RS0030 // Programs that collect logs must get through it, and no line is synced.
+#pragma warning disable RS0030 // Programs that collect logs must get through it.
         Directory.CreateDirectory(_directory);
 #pragma warning restore RS0030
         _file = Open();
@@ -48,6 +48,9 @@ internal sealed class RotatingFile : Stream
     public override long Length => _file.Length;
 
     public override long Position { get => _file.Position; set => throw new NotSupportedException(); }
+
+    /// <summary>True if a write ends only when a power cut cannot undo it.</summary>
+    public bool IsDurable { get; init; }
 
     /// <summary>Completes when old files have been deleted and compressed.</summary>
     public Task Tidied => _tidied;
@@ -64,10 +67,12 @@ internal sealed class RotatingFile : Stream
         try
         {
             _file.Write(line);
+            if (IsDurable && IsFile)
+                Sync(isNew: end == 0);
         }
         catch (Exception) when (IsFile && _file.Length > end)
         {
-            // A full disk has taken a part.
+            // A full disk has taken a part, or the sync has failed.
             _file.SetLength(end);
             throw;
         }
@@ -99,6 +104,13 @@ internal sealed class RotatingFile : Stream
 #pragma warning disable RS0030 // A log grows under its name, and may be a pipe.
         return new FileStream(_path, options);
 #pragma warning restore RS0030
+    }
+
+    private void Sync(bool isNew)
+    {
+        new OsFile(_file.SafeFileHandle, _path, FileAccess.Write).Sync();
+        if (isNew)
+            OsFileSystem.ForOutput.SyncDirectory(_directory);
     }
 
     private void Rotate()

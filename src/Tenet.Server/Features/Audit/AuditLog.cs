@@ -13,7 +13,7 @@ namespace Tenet.Server.Features.Audit;
 /// once. Those that find the queue full are counted, and a line in their place says how many they were.
 /// </summary>
 /// <remarks>
-/// An answer leaves only when the output has its line, so the end of the process cannot lose that. While the log <see cref="IsBlocked"/>, no answer waits.
+/// An answer leaves only when the output has its line, so a crash cannot lose that. While the log <see cref="IsBlocked"/>, no answer waits.
 /// </remarks>
 internal sealed class AuditLog : IDisposable
 {
@@ -70,11 +70,12 @@ internal sealed class AuditLog : IDisposable
 
     /// <summary>True while the output fails, or a line has waited for it longer than a call may.</summary>
     public bool IsBlocked =>
-        _isFailing || (Math.Min(Volatile.Read(ref _queueSince), Volatile.Read(ref _batchSince)) is not Never and var since && _scheduler.Clock.GetElapsedTime(since) >= Patience);
+        _isFailing
+        || (Math.Min(Volatile.Read(ref _queueSince), Volatile.Read(ref _batchSince)) is not Never and var since && _scheduler.Clock.GetElapsedTime(since) >= OutputTimeout);
 
     public long LostLines => Volatile.Read(ref _lost);
 
-    private TimeSpan Patience => Options.IsStrict ? Options.WaitMax : Options.AnswerWaitMax;
+    private TimeSpan OutputTimeout => Options.IsStrict ? Options.WaitMax : Options.AnswerWaitMax;
 
     private bool IsUrgent => _isClosed || _queueWritten is not null || _queue.WrittenCount > Options.QueueBytes / 16;
 
@@ -207,7 +208,7 @@ internal sealed class AuditLog : IDisposable
 
     private async ValueTask<bool> WaitAsync(Task<bool> written)
     {
-        await ((Task)written.WaitAsync(Patience, _scheduler.Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await ((Task)written.WaitAsync(OutputTimeout, _scheduler.Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return written.IsCompleted && await written;
     }
 
