@@ -38,7 +38,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
     public static async Task<PeerNetwork> OpenAsync(TenetOptions options, MetricRegistry metrics, TrustMetrics trust, AuditLog? audit, ILog log, CancellationToken cancellation)
     {
         TlsSettings tls = ListenerTls.OfPeers(options, log);
-        TrustWatch files = ListenerTls.Start(() => new TrustWatch(tls, log, revoked: options.Machine?.Revoked));
+        TrustWatch files = ListenerTls.Start(() => new TrustWatch(tls, log, revoked: options.Machine?.Revoked ?? options.RevokedPeers));
         trust.Add("peer", files);
         IPAddress? localAddress = Hosting.LocalAddress.Infer(options, log);
         var memory = MemoryPlan.Of(options.Member);

@@ -212,6 +212,9 @@ public sealed record TenetOptions
     /// <summary>Gets the certificates that the client URLs refuse, for a member without a <see cref="Machine"/>. Any thread.</summary>
     internal Func<Foundation.Certificates.IRevokedCertificates?>? RevokedClients { get; init; }
 
+    /// <summary>Gets the same for peers.</summary>
+    internal Func<Foundation.Certificates.IRevokedCertificates?>? RevokedPeers { get; init; }
+
     /// <summary>The sinks that the program feeds itself, for the member's findings.</summary>
     internal IReadOnlyList<Foundation.Guests.SinkHealth> Sinks { get; init; } = [];
 

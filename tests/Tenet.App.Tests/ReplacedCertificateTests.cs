@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Tenet.App.Kubernetes;
@@ -12,12 +13,14 @@ namespace Tenet.App.Tests;
 /// <summary>The chart's Job and a member, with stand-ins for the API server and the kubelet. tests/chart has the real ones.</summary>
 public sealed class ReplacedCertificateTests : IDisposable
 {
-    private static readonly WantedSecrets Wanted =
-        new("db", "", [], [new("ca", [new("server", "tenet:server", ["127.0.0.1"]), new("root", "root", []), new("shop", "shop", [])])], [], "", "");
+    private static readonly WantedAuthority Clients = new("ca", [new("server", "tenet:server", ["127.0.0.1"]), new("root", "root", []), new("shop", "shop", [])]);
+    private static readonly WantedAuthority Peers = new("peer-ca", [new("peer", "tenet:peer", ["127.0.0.1"])]);
+    private static readonly WantedSecrets Wanted = new("db", "", [], [Clients, Peers], [], "", "");
 
     private readonly TemporaryDirectory _files = new();
     private readonly Secrets _server = new();
     private readonly KubernetesApi _api;
+    private readonly VirtualClock _clock = new(DateTimeOffset.UtcNow);
 
     public ReplacedCertificateTests()
     {
@@ -71,6 +74,39 @@ public sealed class ReplacedCertificateTests : IDisposable
         await client.Kv.PutAsync("a", "1");
     }
 
+    [Fact]
+    public async Task Members_admit_both_certificates_of_the_peers_while_pods_are_updated_and_then_only_the_new_one()
+    {
+        await RunJobAsync();
+        Mount("peer", "old");
+        _clock.Advance(TimeSpan.FromHours(1));
+        _server.Stored.Remove("peer");
+        await RunJobAsync();
+        await using TenetMember late = await StartPeerAsync("old");
+        await using TenetMember updated = await StartPeerAsync("peer");
+
+        _clock.Advance(TimeSpan.FromMinutes(4));
+        Assert.Equal((true, true), (await AdmitsPeerAsync(late, "peer"), await AdmitsPeerAsync(updated, "old")));
+        _clock.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal((true, false), (await AdmitsPeerAsync(updated, "peer"), await AdmitsPeerAsync(updated, "old")));
+    }
+
+    private async Task<bool> AdmitsPeerAsync(TenetMember member, string directory)
+    {
+        using var own = X509Certificate2.CreateFromPemFile(_files[$"{directory}/tls.crt"], _files[$"{directory}/tls.key"]);
+        X509ChainPolicy trust = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPemFile(_files["peer/ca.crt"]);
+        using HttpClient peer = new(new SocketsHttpHandler { SslOptions = { ClientCertificates = [own], CertificateChainPolicy = trust } });
+        return await Record.ExceptionAsync(() => peer.GetStringAsync(new Uri($"{member.PeerUrls[0]}/members"))) is null;
+    }
+
+    private Task<TenetMember> StartPeerAsync(string directory) => TenetMember.StartAsync(TenetOptions.InMemory() with
+    {
+        ListenPeerUrls = [EtcdUrl.Parse("https://127.0.0.1:0")],
+        PeerTls = new TlsSettings { CertFile = _files[$"{directory}/tls.crt"], KeyFile = _files[$"{directory}/tls.key"], TrustedCaFile = _files["peer/ca.crt"] },
+        RevokedPeers = ReplacedCertificates.OfPeers(_files[$"{directory}/tls.crt"], _clock),
+    });
+
     private static async Task<bool> IsServedAsync(TenetClient client, TimeSpan? limit = null)
     {
         using CancellationTokenSource end = new(limit ?? TimeSpan.FromSeconds(1));
@@ -79,7 +115,7 @@ public sealed class ReplacedCertificateTests : IDisposable
 
     private async Task RunJobAsync()
     {
-        await new SecretMaker(new SecretStore(_api, [], TextWriter.Null), TimeProvider.System).MakeAsync(Wanted);
+        await new SecretMaker(new SecretStore(_api, [], TextWriter.Null), _clock).MakeAsync(Wanted);
         foreach (string name in _server.Stored.Keys)
             Mount(name, name);
     }
@@ -98,7 +134,7 @@ public sealed class ReplacedCertificateTests : IDisposable
     {
         ListenClientUrls = [EtcdUrl.Parse("https://127.0.0.1:0")],
         ClientTls = new TlsSettings { CertFile = _files["server/tls.crt"], KeyFile = _files["server/tls.key"], TrustedCaFile = _files["server/ca.crt"] },
-        RevokedClients = ReplacedCertificates.Beside(_files["server/ca.crt"]),
+        RevokedClients = ReplacedCertificates.OfUsers(_files["server/ca.crt"]),
     });
 
     private TenetClient ClientOf(TenetMember member, string directory) => new(new TenetClientOptions

@@ -55,7 +55,8 @@ internal static class KubernetesCommands
             return options with
             {
                 Plan = new ChartPlanSource(api, self, hasUsers, TimeProvider.System) { IsNewInstallation = isNew },
-                RevokedClients = options.ClientTls.TrustedCaFile is { Length: > 0 } ca ? ReplacedCertificates.Beside(ca) : null,
+                RevokedClients = options.ClientTls.TrustedCaFile is { Length: > 0 } ca ? ReplacedCertificates.OfUsers(ca) : null,
+                RevokedPeers = options.PeerTls.CertFile is { Length: > 0 } own ? ReplacedCertificates.OfPeers(own, TimeProvider.System) : null,
             };
         });
     }

@@ -87,7 +87,9 @@ internal sealed class SecretMaker(SecretStore secrets, TimeProvider clock)
     private Dictionary<string, string> Issue(Authority authority, WantedCertificate wanted)
     {
         using ECDsa key = Authority.NewKey();
-        string certificate = authority.Issue(new Subject(wanted.CommonName, wanted.Hosts, IsClient: true), new PublicKey(key), clock.GetUtcNow(), Lifetime);
+        DateTimeOffset now = clock.GetUtcNow();
+        StampedSerial serial = new(now.ToUnixTimeSeconds(), Owner: null);
+        string certificate = authority.Issue(new Subject(wanted.CommonName, wanted.Hosts, IsClient: true), new PublicKey(key), now, Lifetime, serial);
         return new() { ["tls.crt"] = certificate, ["tls.key"] = key.ExportPkcs8PrivateKeyPem() + "\n" };
     }
 }
