@@ -45,7 +45,8 @@ class Guest:
         command, console, page_kibibytes = MACHINES[self._architecture]
         with self._console.open("wb") as output:
             self._qemu = subprocess.Popen(
-                [*command, "-accel", "tcg", "-smp", str(self._cores), "-m", "1024", "-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot",
+                # With a thread for each core, qemu can run a stale translation of code that the kernel has patched. The kernel then panics on an int3.
+                [*command, "-accel", "tcg,thread=single", "-smp", str(self._cores), "-m", "1024", "-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot",
                  "-kernel", self._files / "kernel", "-initrd", self._folder / "initramfs",
                  "-append", f"console={console} quiet panic=-1 mitigations=off no_timer_check cryptomgr.notests file_system={self._file_system}",
                  # This machine keeps its power, so qemu need not flush the image.
