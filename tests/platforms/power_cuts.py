@@ -73,14 +73,14 @@ def lost_after_start(guest: Guest, *flags: str) -> list[str]:
 
 
 def cut_audit_log(guest: Guest) -> None:
-    """Strict mode gives a line more time than the default, which an emulated disk can need."""
+    """The file and its directories are new, so their names must be durable too."""
     earlier = set(acknowledged)
     guest.stop_member()
-    guest.start_member(*FLAGS, "--audit-log=/data/audit.log", "--audit-log-strict")
+    guest.start_member(*FLAGS, "--audit-log=/data/logs/tenet/audit.log")
     with load_until_cut(guest, write, write, write):
         await_more("writes", acknowledged, 50)
     assert not lost_after_start(guest, *FLAGS)
-    recorded = guest.sh("""awk -F '"key":"|"}' '/"outcome":"ok"/ {print $2}' /data/audit.log""").split()
+    recorded = guest.sh("""awk -F '"key":"|"}' '/"outcome":"ok"/ {print $2}' /data/logs/tenet/audit.log""").split()
     lost = acknowledged.keys() - earlier - set(recorded)
     assert not lost, f"the audit log lacks {len(lost)} of {len(acknowledged) - len(earlier)} acknowledged writes"
 

@@ -33,9 +33,7 @@ internal sealed class RotatingFile : Stream
         _stem = Path.GetFileNameWithoutExtension(_path) + "-";
         _rotation = rotation;
         _time = time;
-#pragma warning disable RS0030 // Programs that collect logs must get through it.
-        Directory.CreateDirectory(_directory);
-#pragma warning restore RS0030
+        DurableDirectory.Create(OsFileSystem.ForOutput, _directory);
         _file = Open();
     }
 
