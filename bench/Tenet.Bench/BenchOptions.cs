@@ -19,7 +19,7 @@ internal sealed class BenchOptions
           large            objects of 15 KB and bulk work, beside etcd and the floor of each figure; its options are at the end
           fleet            thousands of agents, each with a TLS connection, a lease, a key and a watch; its options are at the end
           rotation         a change of CA on three members of Tenet under that load; it fails if a call does
-          audit            that load on three members with an audit log beside three without; --only 200, 1000, full or strict
+          audit            that load on three members with an audit log beside three without; --only 200, 1000 or full
           single, cluster  one server alone, or three members; footprint and these two unless told
           failover         three members: the slowest put while the leader is killed, calls with a delay between members, puts with an ID
           restart          one server: 3,000,000 keys are stored, it is killed and started again

@@ -198,7 +198,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot write its audit log. It will drop lines, or in strict mode refuse writes. Its log says why."
+          summary: "{{ $labels.instance }} cannot write its audit log, so it refuses writes. Its log says why."
       - alert: TenetAuditLinesLost
         expr: increase(tenet_audit_lost_lines_total[1h]) > 0
         labels: {severity: warning}

@@ -64,7 +64,6 @@ public sealed class AuditFileTests : IDisposable
     {
         AuditOptions options = Open("--audit-log", Log, "--audit-log-reads", "/a/, /b/*,,*", "--audit-log-strict");
         Assert.Equal(["/a/", "/b/", ""], options.ReadPrefixes.Select(Encoding.UTF8.GetString));
-        Assert.True(options.IsStrict);
     }
 
     [Theory]

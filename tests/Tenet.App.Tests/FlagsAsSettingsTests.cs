@@ -43,7 +43,7 @@ public sealed class FlagsAsSettingsTests
     };
 
     /// <summary>Flags without an effect, and those that only the opened audit log shows.</summary>
-    private static readonly string[] Unseen = ["backend-bbolt-freelist-type", "discovery-fallback", "audit-log", "audit-log-rotation-config-json"];
+    private static readonly string[] Unseen = ["backend-bbolt-freelist-type", "discovery-fallback", "audit-log-strict", "audit-log", "audit-log-rotation-config-json"];
 
     public static TheoryData<string> OfMember => [.. FlagTable.All.Where(IsOfMember).Select(static flag => flag.Name)];
 

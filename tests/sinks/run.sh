@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the table of optional sinks with the programs in TENET_PROGRAMS. Each argument is a cluster: a trouble (hangs), one row (hangs:log), or proxies. Needs root.
+# Runs the table of optional sinks with the programs in TENET_PROGRAMS. Each argument is a cluster: a trouble (hangs), one row (hangs:log), audit, or proxies. Needs root.
 set -euo pipefail
 here=$(dirname "$0")
 LAB_ROOT=$(mktemp -d)
@@ -17,5 +17,5 @@ run_cluster() {
 }
 export -f run_cluster
 
-(($# > 0)) || set -- hangs fails fills proxies
+(($# > 0)) || set -- hangs fails fills audit proxies
 printf '%s\n' "$@" | xargs -P 3 -n 1 bash -c 'run_cluster "$0"'

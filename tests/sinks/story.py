@@ -6,7 +6,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from host import attempt, b64, spawn, until
+from host import Failed, attempt, b64, spawn, until
 from lab import Lab
 from others import Pipe, Systemd
 from table import ROWS
@@ -63,7 +63,7 @@ def require_findings(troubled, healthy, expected):
 
 
 def run(lab, trouble, sink=None):
-    chosen = [row for (its_sink, its_trouble), row in ROWS.items() if its_trouble == trouble and sink in (None, its_sink)]
+    chosen = [row for (its_sink, its_trouble), row in ROWS.items() if its_trouble == trouble and sink in (None, its_sink) and its_sink != "audit"]
     assert chosen, "no such row"
     for member in lab.members:
         member.router, member.errors = member.ip[:-1] + "1", None
@@ -93,6 +93,38 @@ def run(lab, trouble, sink=None):
         assert "closed etcd server" in member.log.read_text()
 
 
+def audit(lab):
+    """The audit log is the one sink whose trouble stops writes. Each member has one of its troubles, and does all else."""
+    rows = {member: ROWS["audit", trouble](member) for member, trouble in zip(lab.members, ("hangs", "fails", "fills"))}
+    for member, row in rows.items():
+        next(row)
+        member.flags += ["--heartbeat-interval=200", "--election-timeout=3000"]
+        member.start()
+    for member in lab.members:
+        until(f"{member} takes a write", member.put, 90)
+    first = lab.members[0]
+    lease, ending = (first.call("lease/grant", {"TTL": ttl}, 15)["ID"] for ttl in (280, 5))
+    first.put("lock", lease=ending)
+
+    def refuses(member, key):
+        try:
+            member.call("kv/put", {"key": b64(key)}, 15)
+        except Failed as refusal:
+            return "cannot write its audit log" in str(refusal)
+        return False
+
+    for member, row in rows.items():
+        code, _ = next(row)
+        until(f"{member} refuses writes", lambda member=member: refuses(member, "k" * 4000))
+        assert refuses(member, "refused") and member.count("refused") == 0
+        until("status names it", lambda member=member, code=code: any(finding["code"] == code and member.name in finding["members"] for finding in first.status()))
+        assert member.call("lease/keepalive", {"ID": lease}, 15)["result"]["TTL"] == "280" and member.passes("/readyz") and member.passes("/livez")
+    until("the other lease has ended", lambda: first.count("lock") == 0, 20)
+    for member in lab.members:
+        assert member.end() == -signal.SIGTERM
+        assert "closed etcd server" in member.log.read_text()
+
+
 def proxies(lab):
     """Each feeds systemd's watchdog and stops, although nobody reads its log."""
     member = lab.start()[0]
@@ -114,6 +146,8 @@ def main(name):
     try:
         if name == "proxies":
             proxies(lab)
+        elif name == "audit":
+            audit(lab)
         else:
             run(lab, *name.split(":"))
     except BaseException:

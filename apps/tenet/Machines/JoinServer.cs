@@ -58,8 +58,8 @@ internal sealed class JoinServer(Machine machine, IDictionary<string, string> se
         try
         {
             ClusterRecord record = await member.Machines.AdmitAsync(request, () => AnnounceAsync(join), cancellation);
-            Audit?.Record(join with { Name = record.Machines.First(admitted => admitted.PeerUrl == request.Machine.PeerUrl).Name });
-            await (Audit?.WrittenAsync() ?? ValueTask.CompletedTask);
+            if (Audit is { } audit)
+                await audit.RecordAnswerAsync(join with { Name = record.Machines.First(admitted => admitted.PeerUrl == request.Machine.PeerUrl).Name });
             ByteString keys = ByteString.CopyFrom(await File.ReadAllBytesAsync(machine.Files[MachineLayout.ArchiveKeys], cancellation));
             return new JoinResponse { Record = record, ArchiveKeys = keys, ClusterId = member.Status.ClusterId, Settings = { settings } };
         }

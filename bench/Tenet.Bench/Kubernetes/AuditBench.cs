@@ -11,18 +11,13 @@ internal sealed class AuditBench(BenchOptions options, ServerProgram tenet, Resu
 {
     private const int Members = 3;
 
-    /// <summary>Lines reach the file within a tenth of this.</summary>
-    private static readonly TimeSpan FlushTime = TimeSpan.FromSeconds(1);
-
     /// <summary>Two clusters at full load share the cores. A paged list then takes longer, and a compaction must not overtake it.</summary>
     private static readonly LoadShape Full = LoadShape.Full with { CompactionInterval = LoadShape.Quiet.CompactionInterval };
 
     public async Task<Report> RunAsync()
     {
         foreach (LoadShape shape in ((LoadShape[])[LoadShape.Quiet, LoadShape.Busy, Full]).Where(shape => options.WantsScenario(shape.Name)))
-            await MeasureAsync(shape.Rate == 0 ? "no fixed rate" : shape.Name + "/s", shape, isStrict: false);
-        if (options.WantsScenario("strict"))
-            await MeasureAsync("1000/s, strict", LoadShape.Busy, isStrict: true);
+            await MeasureAsync(shape.Rate == 0 ? "no fixed rate" : shape.Name + "/s", shape);
         return table.ToReport();
     }
 
@@ -34,20 +29,18 @@ internal sealed class AuditBench(BenchOptions options, ServerProgram tenet, Resu
         where line.TryGetProperty("succeeded", out JsonElement succeeded) && succeeded.GetBoolean() && line.GetProperty("outcome").ValueEquals("ok")
         select line.GetProperty("revision").GetInt64();
 
-    private async Task MeasureAsync(string row, LoadShape shape, bool isStrict)
+    private async Task MeasureAsync(string row, LoadShape shape)
     {
         string directory = DataDirectory.Fresh(options.Directory, "audited");
         string logs = Path.Combine(directory, "audit");
         using TlsCluster plain = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "plain"));
-        using TlsCluster audited = await TlsCluster.StartAsync(
-            tenet, Members, directory, name => ["--audit-log", Path.Combine(logs, name + ".log"), isStrict ? "--audit-log-strict=true" : "--audit-log-strict=false"]);
+        using TlsCluster audited = await TlsCluster.StartAsync(tenet, Members, directory, name => ["--audit-log", Path.Combine(logs, name + ".log")]);
         using ApiServer plainLoad = new(plain, shape);
         using ApiServer auditedLoad = new(audited, shape);
         await Task.WhenAll(plainLoad.StartAsync(), auditedLoad.StartAsync());
         await Task.Delay(2 * shape.CompactionInterval - TimeSpan.FromSeconds(1));
         double[] costs = await Task.WhenAll(plainLoad.MeasureCpuAsync(plain, options.KubernetesTime), auditedLoad.MeasureCpuAsync(audited, options.KubernetesTime));
         await Task.WhenAll(plainLoad.StopAsync(), auditedLoad.StopAsync());
-        await Task.Delay(FlushTime);
 
         long[] recorded = [.. RevisionsIn(logs).Order()];
         if (!recorded.SequenceEqual(auditedLoad.Written.Order()))

@@ -39,7 +39,6 @@ internal static class AuditFlags
         LogRotation rotation = RotationOf(flags);
         return AuditOptions.OpenedBy(() => IsStandardOutput(target) ? AuditOutputs.OpenStandard(setting) : AuditOutputs.OpenFile(setting, target, rotation)) with
         {
-            IsStrict = flags.Switch(Strict),
             ReadPrefixes = [.. flags.Text(Reads).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(PrefixOf)],
         };
     }

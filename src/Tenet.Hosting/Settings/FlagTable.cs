@@ -211,7 +211,7 @@ internal static class FlagTable
             { InsteadInHost = UseLogging },
         new("audit-log", Text, "", "File, or stdout, for the audit log: a JSON line for each write, administrative call, login, denial, snapshot and read of the archive."),
         new("audit-log-reads", Text, "", "Comma-separated key prefixes whose reads and watches are audited too; * for all keys.") { Shape = FlagShape.List },
-        new("audit-log-strict", Switch, "false", "Record each audited call before it runs, and refuse it if that fails. Logins, keep-alives and health checks are never refused."),
+        new("audit-log-strict", Switch, "false", "Has no effect: each audited call is recorded before it runs, and refused if that fails."),
         new("audit-log-rotation-config-json", Text, """{"maxsize": 100, "maxbackups": 10}""", "Rotation of the audit log, with the keys of --log-rotation-config-json."),
     ];
 

@@ -3,10 +3,7 @@ namespace Tenet.Protocol.Errors;
 /// <summary>Tenet's own refusals that keep a server within its memory and its disk space.</summary>
 internal static class LimitErrors
 {
-    /// <summary>
-    /// The member runs with <c>--audit-log-strict</c>, and its audit log is full or stalled. Nothing was executed, so call another member, as Tenet's
-    /// client does. The member's log names the cause.
-    /// </summary>
+    /// <summary>The member's audit log is full or stalled. Nothing was executed, so call another member, as Tenet's client does. The member's log names the cause.</summary>
     public static EtcdError NotAudited { get; } = new(StatusCode.Unavailable, "tenet: this member cannot write its audit log; use another member");
 
     /// <summary>The decoded request would take too much memory. Nothing was executed. Split it, or raise <c>--memory-limit</c>.</summary>

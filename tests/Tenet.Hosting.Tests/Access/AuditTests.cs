@@ -76,7 +76,7 @@ public sealed class AuditTests
         Assert.Equal("100000", Fields(await member.LineAsync("kkkk"), "key_bytes"));
         Assert.Equal(Forging, Fields(await member.LineAsync("größe"), "key"));
         Assert.Equal([(byte)'b', 0xff, 0], (await member.LineAsync("key_base64")).GetProperty("key_base64").GetBytesFromBase64());
-        Assert.Equal(4, member.Lines.Length);
+        Assert.Equal(7, member.Lines.Length);
         Assert.DoesNotContain(member.AuditText, static letter => letter == '\u2028' || (char.IsControl(letter) && letter != '\n'));
     }
 
@@ -96,16 +96,14 @@ public sealed class AuditTests
         await member.LineAsync("/secrets/watched");
         Assert.Equal(
             ["Range /secrets/a", "Range /a", "Range \0", "Txn /secrets/guessed", "Watch /secrets/watched"],
-            member.Lines.Skip(1).Select(static line => $"{Fields(line, "method").Split('/')[^1]} {Fields(line.TryGetProperty("ops", out var ops) ? ops[0] : line, "key")}"));
+            member.Outcomes.Skip(1).Select(static line => $"{Fields(line, "method").Split('/')[^1]} {Fields(line.TryGetProperty("ops", out var ops) ? ops[0] : line, "key")}"));
     }
 
     /// <summary>What the output has at the moment of an answer is what <c>kill -9</c> would leave.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task No_answer_leaves_before_its_line_is_written(bool isStrict)
+    [Fact]
+    public async Task No_answer_leaves_before_its_line_is_written()
     {
-        await using GuardedMember member = await WithAsync(audit => Patient(audit) with { IsStrict = isStrict, ReadPrefixes = ["read"u8.ToArray()] });
+        await using GuardedMember member = await WithAsync(audit => Patient(audit) with { ReadPrefixes = ["read"u8.ToArray()] });
         (Route Route, IMessage Request)[] calls =
         [
             (Routes.Put, new PutRequest { Key = Bytes("key") }),
@@ -121,7 +119,7 @@ public sealed class AuditTests
         foreach ((Route route, IMessage request) in calls)
         {
             await member.AdminAsync(route, request);
-            Assert.Equal($"{route.Path} ok", Fields(member.Lines[^1], "method outcome"));
+            Assert.Equal([$"{route.Path} pending", $"{route.Path} ok"], member.Lines[^2..].Select(static line => Fields(line, "method outcome")));
         }
 
         using GrpcStream watch = await member.WatchAsync(token: null, "read");
@@ -129,13 +127,13 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public async Task A_burst_beyond_the_queue_loses_no_line_while_the_output_works()
+    public async Task A_burst_beyond_the_queue_costs_no_call_and_no_line_while_the_output_works()
     {
         await using GuardedMember member = await WithAsync(static audit => Patient(audit) with { QueueBytes = 1024 });
         await Task.WhenAll(Enumerable.Range(0, 100).Select(async i =>
         {
             await member.PutAsync($"key {i}");
-            Assert.Contains($"\"key {i}\"", member.AuditText, StringComparison.Ordinal);
+            Assert.Contains($"key {i}", Keys(member));
         }));
         Assert.Equal((100, 0), (Keys(member).Length, Lost(member)));
     }
@@ -143,25 +141,25 @@ public sealed class AuditTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task While_the_disk_is_full_or_stalls_calls_go_on_and_each_is_written_once_or_counted_as_lost(bool stalls)
+    public async Task While_the_disk_is_full_or_stalls_nothing_is_written_and_each_refusal_has_one_line_or_is_counted(bool stalls)
     {
-        await using GuardedMember member = await WithAsync(static audit => audit with { QueueBytes = 4096, AnswerWaitMax = TimeSpan.FromMilliseconds(200) });
-        int written = 0;
+        await using GuardedMember member = await WithAsync(static audit => audit with { QueueBytes = 4096, WaitMax = TimeSpan.FromSeconds(1) });
+        int refused = 0;
         for (int outage = 1; outage <= 2; outage++)
         {
             using (Break(member, stalls))
             {
                 for (int i = 0; i < 100; i++)
-                    await member.PutAsync($"key {written++}");
+                    Assert.Equal(StatusCode.Unavailable, (await member.CallAsync(Routes.Put, new PutRequest { Key = Bytes($"key {refused++}") }, token: null)).Code);
                 await Eventually.TrueAsync("the metric shows it", () => Metric(member, "tenet_audit_blocked") == 1);
             }
 
-            await Eventually.TrueAsync("the loss is marked", () => Lost(member) + Keys(member).Length == written);
+            await Eventually.TrueAsync("the loss is marked", () => Lost(member) + Keys(member).Length == refused);
             await Eventually.TrueAsync("the metric shows it", () => Metric(member, "tenet_audit_blocked") == 0);
         }
 
         Assert.Distinct(Keys(member));
-        Assert.Contains(member.Log.Entries, static line => line.Message.StartsWith("the audit log is blocked, so calls are answered before", StringComparison.Ordinal));
+        Assert.Equal(1, (await member.AdminAsync(Routes.Range, new RangeRequest { Key = Bytes("key 0") })).Messages<RangeResponse>()[0].Header.Revision);
         Assert.InRange(Lost(member), 100, 199);
         Assert.Equal(Lost(member), Metric(member, "tenet_audit_lost_lines_total"));
     }
@@ -169,9 +167,9 @@ public sealed class AuditTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Strict_mode_refuses_what_it_cannot_record_but_no_login_renewal_or_health_check(bool stalls)
+    public async Task A_member_refuses_what_it_cannot_record_but_no_login_renewal_or_health_check(bool stalls)
     {
-        await using GuardedMember member = await WithAsync(static audit => audit with { IsStrict = true, ReadPrefixes = ["h"u8.ToArray()], WaitMax = TimeSpan.FromSeconds(1) });
+        await using GuardedMember member = await WithAsync(static audit => audit with { ReadPrefixes = ["h"u8.ToArray()], WaitMax = TimeSpan.FromSeconds(1) });
         await member.AddUsersAsync();
         await member.EnableAsync();
         await member.AdminAsync(Routes.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 });
@@ -201,7 +199,7 @@ public sealed class AuditTests
     [Fact]
     public async Task A_client_with_several_endpoints_repeats_a_write_that_could_not_be_recorded()
     {
-        await using GuardedMember member = await WithAsync(static audit => audit with { IsStrict = true });
+        await using GuardedMember member = await StartAsync();
         string url = member.Running.Urls[0];
         await using Client.TenetClient client = new(new Client.TenetClientOptions { Endpoints = [url, url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal)] });
         await member.LineAsync("start");
@@ -243,17 +241,17 @@ public sealed class AuditTests
         await member.Running.StopAsync();
 
         Assert.Equal(200, Keys(member).Distinct().Count());
-        Assert.Equal((202, "start", "stop"), (member.Lines.Length, Fields(member.Lines[0], "event"), Fields(member.Lines[^1], "event")));
+        Assert.Equal((402, "start", "stop"), (member.Lines.Length, Fields(member.Lines[0], "event"), Fields(member.Lines[^1], "event")));
     }
 
     private static Task<GuardedMember> WithAsync(Func<AuditOptions, AuditOptions> change) => StartAsync(configure: options => options with { Audit = change(options.Audit!) });
 
     /// <summary>A busy machine must not look like a stalled disk.</summary>
-    private static AuditOptions Patient(AuditOptions audit) => audit with { WaitMax = TimeSpan.FromMinutes(1), AnswerWaitMax = TimeSpan.FromMinutes(1) };
+    private static AuditOptions Patient(AuditOptions audit) => audit with { WaitMax = TimeSpan.FromMinutes(1) };
 
     private static string Fields(JsonElement line, string names) => string.Join(' ', names.Split(' ').Select(name => line.GetProperty(name)));
 
-    private static string[] Keys(GuardedMember member) => [.. member.Lines.Where(static line => line.TryGetProperty("key", out _)).Select(static line => Fields(line, "key"))];
+    private static string[] Keys(GuardedMember member) => [.. member.Outcomes.Where(static line => line.TryGetProperty("key", out _)).Select(static line => Fields(line, "key"))];
 
     private static long Lost(GuardedMember member) => member.Lines.Sum(static line => line.TryGetProperty("lines", out JsonElement lost) ? lost.GetInt64() : 0);
 

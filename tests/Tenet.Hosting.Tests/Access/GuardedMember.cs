@@ -41,6 +41,9 @@ internal sealed class GuardedMember : IAsyncDisposable
 
     public JsonElement[] Lines => [.. AuditText.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => JsonElement.Parse(line))];
 
+    /// <summary>The lines without those that announce a call.</summary>
+    public JsonElement[] Outcomes => [.. Lines.Where(static line => !(line.TryGetProperty("outcome", out JsonElement outcome) && outcome.ValueEquals("pending")))];
+
     public static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
     public static (string, string)[] As(string? token) => token is null ? [] : [("token", token)];
@@ -139,12 +142,12 @@ internal sealed class GuardedMember : IAsyncDisposable
         return stream;
     }
 
-    /// <summary>Waits for a line that has all these texts.</summary>
+    /// <summary>Waits for a line that has all these texts, and that does not just announce a call.</summary>
     public async Task<JsonElement> LineAsync(params string[] texts)
     {
         bool Matches(JsonElement line) => texts.All(text => line.GetRawText().Contains(text, StringComparison.Ordinal));
-        await Eventually.TrueAsync($"a line with {string.Join(" and ", texts)}", () => Lines.Any(Matches));
-        return Lines.First(Matches);
+        await Eventually.TrueAsync($"a line with {string.Join(" and ", texts)}", () => Outcomes.Any(Matches));
+        return Outcomes.First(Matches);
     }
 
     public async ValueTask DisposeAsync()

@@ -76,7 +76,7 @@ public sealed class DailyFindingTests : IDisposable
         await using Installed first = new("n1");
         await using Installed standby = new("n2");
         LogFolder logs = new(_scratch["logs"]);
-        string token = await first.ServeAsync("init", logs.Flag, "--audit-log-strict");
+        string token = await first.ServeAsync("init", logs.Flag);
         await standby.ServeAsync("join", token, "--standby", $"--audit-log={_scratch["other.log"]}");
         Observer root = new(first.TryControlAsync);
 

@@ -73,11 +73,11 @@ public sealed class MachineAuditTests
     }
 
     [Fact]
-    public async Task A_strict_log_that_cannot_be_written_lets_no_key_out()
+    public async Task A_log_that_cannot_be_written_lets_no_key_out()
     {
         await using Installed first = new("n1");
         await using Installed second = new("n2");
-        string token = await first.ServeAsync("init", "--audit-log", first[Log], "--audit-log-strict");
+        string token = await first.ServeAsync("init", "--audit-log", first[Log]);
         File.Delete(first[Log]);
         Directory.CreateDirectory(first[Log]);
 

@@ -21,7 +21,7 @@ internal sealed class FeatureChecker(World world)
     /// <summary>A crash loses the lines that wait. Each acknowledged put must have one all the same.</summary>
     public AuditLog OpenAuditLog(SimProcess process)
     {
-        AuditOptions options = new(lines => KeepLinesOfPuts(process.IsOver ? [] : lines)) { IsStrict = world.Plan.Features!.IsAuditStrict, ReadPrefixes = ["k1"u8.ToArray()] };
+        AuditOptions options = new(lines => KeepLinesOfPuts(process.IsOver ? [] : lines)) { ReadPrefixes = world.Plan.Features!.AuditsReads ? ["k1"u8.ToArray()] : [] };
 
         // The writer runs outside the process. So a call that waits for it continues in the process's own context, or never.
         Scheduler scheduler = new(process.Machine.Clock, write => world.After(world.ThreadDelay(), write));

@@ -45,7 +45,7 @@ internal sealed record FeaturePlan
     /// <summary>True if a <see cref="LastingDefect"/> comes before the faults.</summary>
     public required bool HasDefect { get; init; }
 
-    public required bool IsAuditStrict { get; init; }
+    public required bool AuditsReads { get; init; }
 
     /// <summary>False to leave the history to the upkeep.</summary>
     public required bool ClientsCompact { get; init; }
@@ -79,7 +79,7 @@ internal sealed record FeaturePlan
             On = on,
             Faults = [.. Enum.GetValues<FaultKind>().Where(kind => kind is >= FaultKind.BrokenLink and < FaultKind.OtherPrograms && random.Chance(grayShare))],
             HasDefect = random.Chance(0.6),
-            IsAuditStrict = random.Chance(0.5),
+            AuditsReads = random.Chance(0.5),
             ClientsCompact = random.Chance(0.3) || !on.Contains(Feature.Upkeep),
             OptionsSeed = random.NextUInt64(),
             Priorities = [.. Enumerable.Range(0, MachinesMax).Select(_ => random.Next(4))],

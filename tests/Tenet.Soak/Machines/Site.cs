@@ -14,7 +14,7 @@ internal sealed partial class Site(Network network, IReadOnlyList<Machine> machi
     [
         "--backup-interval=2s", "--auto-compaction-retention=3m", "--corrupt-check-time=2m", $"--max-wals={WalSegments}", "--max-snapshots=2", "--snapshot-count=5000",
         "--memory-limit=256MiB", "--quota-backend-bytes=268435456", "--console=write", "--listen-metrics-urls=http://0.0.0.0:2381", "--metrics=extensive",
-        "--audit-log-strict", "--audit-log-reads=/soak/large/", """--audit-log-rotation-config-json={"maxsize": 1, "maxbackups": 2}""",
+        "--audit-log-reads=/soak/large/", """--audit-log-rotation-config-json={"maxsize": 1, "maxbackups": 2}""",
     ];
 
     /// <summary>The load keeps one prefix full. The others are traces of the faults, and ask for nothing.</summary>

@@ -63,8 +63,8 @@ internal sealed class CallGate(
             bool needsLeader = RequireLeader(context);
             if (request is null)
                 requests.Access.IdentifyEarly(context);
-            if (isAudited && hooks.Calls!.IsStrictFor(route, request))
-                await hooks.Calls.RecordBeforeAsync(route, request, context);
+            if (isAudited)
+                await hooks.Calls!.RecordBeforeAsync(route, request, context);
             if (route.IsCheckedAtGate)
                 await requests.Access.RequireAsync(route.Right, context);
             await (needsLeader ? WithLeaderAsync(route, context, handler) : StreamAsync(handler(context)));
@@ -148,8 +148,8 @@ internal sealed class CallGate(
                 if (!route.IsAlwaysAnswered || !healing.Database.IsOpen || state.Stopping)
                     Enter(route, context, "unary", request);
                 RequireLeader(context);
-                if (isAudited && hooks.Calls!.IsStrictFor(route, request))
-                    await hooks.Calls.RecordBeforeAsync(route, request, context);
+                if (isAudited)
+                    await hooks.Calls!.RecordBeforeAsync(route, request, context);
                 result = await (route.IsCheckedAtGate ? requests.Access.CallAsync(route, handler, request, context) : handler(request, context));
             }
             catch (Exception failure) when (Record(route, request, context, isAudited, failure) || Observe(failure, request, context, startedAt))

@@ -17,9 +17,7 @@ internal interface ICallRecorder
     /// <summary>True if the call is recorded whatever its outcome.</summary>
     bool Wants(Route route, IMessage? request);
 
-    /// <summary>True if a wanted call must be recorded before it runs.</summary>
-    bool IsStrictFor(Route route, IMessage? request);
-
+    /// <summary>A wanted call must not run before this completes.</summary>
     /// <exception cref="RefusalException">The call must not run.</exception>
     ValueTask RecordBeforeAsync(Route route, IMessage? request, CallContext context);
 

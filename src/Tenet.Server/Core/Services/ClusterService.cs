@@ -235,7 +235,7 @@ public sealed class ClusterService
         return _members.Current.Members;
     }
 
-    /// <summary>The gate records only the calls of clients. Strict mode holds nothing back here, because a cluster must be able to heal.</summary>
+    /// <summary>The gate records only the calls of clients. A blocked audit log holds nothing back here, because a cluster must be able to heal.</summary>
     private async ValueTask<ApplyOutcome> SubmitRecordedAsync(ConfChange change, ICallRecorder recorder)
     {
         ClusterMember? before = _members.Current.Find(change.NodeId);

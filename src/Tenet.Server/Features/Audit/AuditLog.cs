@@ -13,10 +13,14 @@ namespace Tenet.Server.Features.Audit;
 /// once. Those that find the queue full are counted, and a line in their place says how many they were.
 /// </summary>
 /// <remarks>
-/// An answer leaves only when the output has its line, so a crash cannot lose that. While the log <see cref="IsBlocked"/>, no answer waits.
+/// A call runs only when the output has the line that announces it, so no crash and no full disk can hide it. Its answer waits for the line with the
+/// outcome, unless the log <see cref="IsBlocked"/>: the call has run by then, and a refusal would be untrue.
 /// </remarks>
 internal sealed class AuditLog : IDisposable
 {
+    /// <summary>The outcome in the line that announces a call.</summary>
+    public const string Pending = "pending";
+
     /// <summary>The outcome of a call whose caller lacks the right to it.</summary>
     public const string Denied = "denied";
 
@@ -51,7 +55,6 @@ internal sealed class AuditLog : IDisposable
     private long _unwritten;
     private long _queueSince = Never;
     private long _batchSince = Never;
-    private bool _hasWarned;
     private bool _isIdle;
     private bool _isClosed;
     private volatile bool _isFailing;
@@ -71,11 +74,9 @@ internal sealed class AuditLog : IDisposable
     /// <summary>True while the output fails, or a line has waited for it longer than a call may.</summary>
     public bool IsBlocked =>
         _isFailing
-        || (Math.Min(Volatile.Read(ref _queueSince), Volatile.Read(ref _batchSince)) is not Never and var since && _scheduler.Clock.GetElapsedTime(since) >= OutputTimeout);
+        || (Math.Min(Volatile.Read(ref _queueSince), Volatile.Read(ref _batchSince)) is not Never and var since && _scheduler.Clock.GetElapsedTime(since) >= Options.WaitMax);
 
     public long LostLines => Volatile.Read(ref _lost);
-
-    private TimeSpan OutputTimeout => Options.IsStrict ? Options.WaitMax : Options.AnswerWaitMax;
 
     private bool IsUrgent => _isClosed || _queueWritten is not null || _queue.WrittenCount > Options.QueueBytes / 16;
 
@@ -125,10 +126,13 @@ internal sealed class AuditLog : IDisposable
     /// <summary>Records an action that has not succeeded. Strangers can cause such lines, so all count as refusals.</summary>
     public void Record(AuditedAction action, string outcome, string error) => Write(LineOf(action, outcome, error), isRefusal: true);
 
-    /// <summary>In strict mode, completes when the line that announces the action has been written.</summary>
+    /// <summary>Completes when the line that announces the action has been written.</summary>
     /// <returns>The refusal if it cannot be written; null if the action may run.</returns>
     public async Task<EtcdError?> RecordBeforeAsync(AuditedAction action) =>
-        Options.IsStrict && !await WriteAsync(LineOf(action, "pending", error: null)) ? LimitErrors.NotAudited : null;
+        await TryAnnounceAsync(() => LineOf(action, Pending, error: null)) ? null : LimitErrors.NotAudited;
+
+    /// <summary>Completes when the answer of an action that has succeeded may leave.</summary>
+    public async Task RecordAnswerAsync(AuditedAction action) => await WriteAsync(() => LineOf(action, "ok", error: null));
 
     /// <summary>Queues a line, or counts it as lost. It never waits.</summary>
     /// <param name="line">With its line end.</param>
@@ -144,32 +148,24 @@ internal sealed class AuditLog : IDisposable
         }
     }
 
-    /// <summary>Like <see cref="Write"/>, but a full queue costs the line only if the log is blocked.</summary>
-    /// <returns>False if the line must be offered again after <see cref="WrittenAsync"/>.</returns>
-    public bool Offer(ReadOnlySpan<byte> line)
+    /// <summary>Like <see cref="WriteAsync"/>, for a call that must not run if the result is false.</summary>
+    public ValueTask<bool> TryAnnounceAsync(Func<ReadOnlySpan<byte>> line) => IsBlocked ? new(false) : WriteAsync(line);
+
+    /// <summary>Queues a line as soon as there is room, and waits until the output has it.</summary>
+    /// <param name="line">Makes the line for each try, so that a call which waits for room holds no copy of it.</param>
+    /// <returns>False if the log is blocked. The line is then written later, or counted as lost.</returns>
+    public async ValueTask<bool> WriteAsync(Func<ReadOnlySpan<byte>> line)
     {
-        lock (_lock)
+        while (!TryQueue(line()))
         {
-            if (_queuedLines > 0 && (long)_queue.WrittenCount + line.Length > Options.QueueBytes && !IsBlocked)
+            if (!await WaitForOutputAsync())
+            {
+                Write(line(), isRefusal: false);
                 return false;
-            Write(line, isRefusal: false);
-            return true;
+            }
         }
-    }
 
-    /// <summary>Completes when the output has all lines that were queued before, or when the log is blocked.</summary>
-    public async ValueTask WrittenAsync()
-    {
-        if (!await WaitForOutputAsync() && !Interlocked.Exchange(ref _hasWarned, true))
-            _log.Warn("the audit log is blocked, so calls are answered before their lines are written; a crash would lose those lines");
-    }
-
-    /// <summary>Queues a line and waits until the output has it. A quarter of the queue is left for the lines that say how such calls ended.</summary>
-    /// <returns>False if that cannot be done in time. The line may still be written later.</returns>
-    public ValueTask<bool> WriteAsync(ReadOnlySpan<byte> line)
-    {
-        lock (_lock)
-            return IsBlocked || !TryQueueNeedsLock(line, Options.QueueBytes / 4 * 3) ? new(false) : WaitForOutputAsync();
+        return await WaitForOutputAsync();
     }
 
     /// <summary>Writes what waits, and a last line. A log that lacks this line before the next start may have lost its end.</summary>
@@ -192,11 +188,18 @@ internal sealed class AuditLog : IDisposable
         Options.Close?.Invoke();
     }
 
+    /// <summary>A quarter of the queue is left for lines that cannot wait for room.</summary>
+    private bool TryQueue(ReadOnlySpan<byte> line)
+    {
+        lock (_lock)
+            return TryQueueNeedsLock(line, _queuedLines == 0 ? long.MaxValue : Options.QueueBytes / 4 * 3);
+    }
+
     private ValueTask<bool> WaitForOutputAsync()
     {
         lock (_lock)
         {
-            bool isBlocked = IsBlocked;
+            bool isBlocked = IsBlocked || _isClosed;
             if (isBlocked || (_queueSince, _batchSince) is (Never, Never))
                 return new(!isBlocked);
             ref TaskCompletionSource<bool>? written = ref _queuedLines > 0 ? ref _queueWritten : ref _batchWritten;
@@ -208,7 +211,7 @@ internal sealed class AuditLog : IDisposable
 
     private async ValueTask<bool> WaitAsync(Task<bool> written)
     {
-        await ((Task)written.WaitAsync(OutputTimeout, _scheduler.Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await ((Task)written.WaitAsync(Options.WaitMax, _scheduler.Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return written.IsCompleted && await written;
     }
 
@@ -294,14 +297,13 @@ internal sealed class AuditLog : IDisposable
                 _batchSince = Never;
             else
                 (queue, _queueWritten) = (_queueWritten, null);
-            _hasWarned &= IsBlocked;
         }
 
         batch?.TrySetResult(isWritten);
         queue?.TrySetResult(false);
     }
 
-    /// <summary>The log stays blocked, so its alert fires and strict mode refuses calls.</summary>
+    /// <summary>The log stays blocked, so its alert fires and calls are refused.</summary>
     private void Fail(Exception failure)
     {
         _isFailing = true;
@@ -351,7 +353,7 @@ internal sealed class AuditLog : IDisposable
         catch (Exception failure) when (Guard.Catches(failure))
         {
             if (!_isFailing)
-                _log.Error("failed to write the audit log; its lines wait in memory", new("error", failure.Message), new("strict", Options.IsStrict ? "true" : "false"));
+                _log.Error("failed to write the audit log; calls that need a line are refused", new LogField("error", failure.Message));
             _isFailing = true;
         }
 

@@ -10,20 +10,14 @@ internal sealed record OpenAuditOutput(AuditOutput Write, Action Close);
 /// <param name="Output">Takes the lines.</param>
 internal sealed record AuditOptions(AuditOutput Output)
 {
-    /// <summary>True to record a call before it runs, and to refuse it if that fails.</summary>
-    public bool IsStrict { get; init; }
-
     /// <summary>Reads and watches of keys with these prefixes are recorded.</summary>
     public IReadOnlyList<byte[]> ReadPrefixes { get; init; } = [];
 
     /// <summary>The lines that may wait in memory. As many again may be on their way to the output.</summary>
     public int QueueBytes { get; init; } = 4 << 20;
 
-    /// <summary>The longest time that a strict call, or the stop of the member, waits for the output.</summary>
+    /// <summary>The longest time that a call, or the stop of the member, waits for the output.</summary>
     public TimeSpan WaitMax { get; init; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>The longest time that an answer waits for its line outside strict mode.</summary>
-    public TimeSpan AnswerWaitMax { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Closes what <see cref="Opened"/> has opened.</summary>
     public Action? Close { get; private init; }

@@ -13,16 +13,15 @@ internal sealed class AuditRules(LocalMember member, AuditLog audit) : IFindingR
     public IEnumerable<Symptom> Look()
     {
         if (audit.IsBlocked)
-            yield return new(Blocked(audit.Options.IsStrict)) { IsPublic = true };
+            yield return new(Blocked()) { IsPublic = true };
         if (_losses.Follow(audit.LostLines, member.Now) is var (level, age))
             yield return new(Lost(level, age)) { IsPublic = true };
     }
 
-    private static Finding Blocked(bool isStrict) => Finding.Of(
+    private static Finding Blocked() => Finding.Of(
         "audit-log-blocked", Levels.Critical, "The audit log cannot be written",
-        isStrict ? "The audit log is strict, so the member refuses all writes." : "Its lines wait in memory, and are dropped when that is full.",
-        "Free or repair the disk of `--audit-log`. The member's log has the error.",
-        isStrict ? "strict" : "");
+        "The member refuses all writes, because it cannot record them.",
+        "Free or repair the disk of `--audit-log`. The member's log has the error.");
 
     private static Finding Lost(string level, string age) => Finding.Of(
         "audit-lines-lost", level, "The audit log has lost lines",

@@ -26,7 +26,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     ];
 
     /// <summary>True while calls are refused because they cannot be recorded.</summary>
-    public bool Refuses => log.Options.IsStrict && log.IsBlocked;
+    public bool Refuses => log.IsBlocked;
 
     /// <summary>True if the call gets a line whatever its outcome.</summary>
     public bool Wants(Route route, IMessage? request) => ClassOf(route, request) switch
@@ -36,29 +36,17 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         _ => true,
     };
 
-    /// <summary>True if an audited call must be recorded before it runs. <c>endpoint health</c> reads the key <c>health</c>.</summary>
-    public bool IsStrictFor(Route route, IMessage? request) =>
-        log.Options.IsStrict && route.Audit != AuditClass.Login && request is not ReportRequest
-        && !(request is RangeRequest { RangeEnd.IsEmpty: true } range && range.Key.Span.SequenceEqual("health"u8));
-
     /// <summary>Completes when the line that announces the call has been written.</summary>
     /// <exception cref="RefusalException">It cannot be written.</exception>
     public async ValueTask RecordBeforeAsync(Route route, IMessage? request, CallContext context)
     {
-        AuditLine line = Begin(route, request, context.Account, UserOf(context), "pending");
-        AuditedRequest.Write(line, route, request, response: null);
-        if (!await log.WriteAsync(line.End()))
+        if (!IsNeverRefused(route, request) && !await log.TryAnnounceAsync(() => LineBefore(route, request, context, AuditLog.Pending)))
             throw LimitErrors.NotAudited.ToException();
     }
 
     /// <summary>Completes when the answer of an audited call may leave.</summary>
-    public async ValueTask RecordAnswerAsync(Route route, IMessage? request, CallContext context, object? response)
-    {
-        // The line is made again, so that a call which waits for the queue holds no copy of it.
-        while (!log.Offer(LineOf(route, request, context, "ok", response, failure: null)))
-            await log.WrittenAsync();
-        await log.WrittenAsync();
-    }
+    public async ValueTask RecordAnswerAsync(Route route, IMessage? request, CallContext context, object? response) =>
+        await log.WriteAsync(() => LineOf(route, request, context, "ok", response, failure: null));
 
     /// <summary>Records the failure of a call, if it is audited or was denied. It never waits.</summary>
     public void RecordFailure(Route route, IMessage? request, CallContext context, bool isAudited, EtcdError failure)
@@ -66,24 +54,17 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         if (!isAudited && !IsDenial(failure, context.Account))
             return;
         string outcome = OutcomeOf(route, request, context.Account, failure);
-        log.Write(LineOf(route, request, context, outcome, response: null, failure), isRefusal: outcome == Denied);
+        log.Write(LineOf(route, request, context, outcome, response: null, failure), isRefusal: outcome == Denied || failure == LimitErrors.NotAudited);
     }
 
     /// <summary>Records the creation or refusal of a watcher.</summary>
     /// <returns>The refusal; null if the watcher may be created.</returns>
     public async ValueTask<EtcdError?> RecordWatcherAsync(WatchCreateRequest request, CallContext context, EtcdError? refusal)
     {
-        if (refusal is null && !Wants(Routes.Watch, request))
-            return null;
-        AuditLine line = Begin(Routes.Watch, request, context.Account, UserOf(context), refusal is null ? "ok" : Denied);
         if (refusal is not null)
-            line.Text("error"u8, refusal.Message);
-        AuditedRequest.Write(line, Routes.Watch, request, response: null);
-        if (refusal is null && log.Options.IsStrict)
-            return await log.WriteAsync(line.End()) ? null : LimitErrors.NotAudited;
-        log.Write(line.End(), isRefusal: refusal is not null);
-        if (refusal is null)
-            await log.WrittenAsync();
+            log.Write(LineBefore(Routes.Watch, request, context, Denied, refusal), isRefusal: true);
+        else if (Wants(Routes.Watch, request) && !await log.TryAnnounceAsync(() => LineBefore(Routes.Watch, request, context, "ok")))
+            return LimitErrors.NotAudited;
         return refusal;
     }
 
@@ -107,6 +88,11 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
 
     public void RecordChange(ConfChange change, ClusterMember? before, ClusterMember? after, EtcdError? failure) =>
         log.Record(AuditedAction.Change(change, before, after), failure);
+
+    /// <summary>Without a login no lease could be renewed, and the other two show what is wrong. <c>endpoint health</c> reads the key <c>health</c>.</summary>
+    private static bool IsNeverRefused(Route route, IMessage? request) =>
+        route.Audit == AuditClass.Login || request is ReportRequest
+        || (request is RangeRequest { RangeEnd.IsEmpty: true } range && range.Key.Span.SequenceEqual("health"u8));
 
     private static AuditClass ClassOf(Route route, IMessage? request) => request switch
     {
@@ -144,6 +130,16 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     /// <summary>A call may end, or be announced, before its service has asked who the caller is.</summary>
     private string? UserOf(CallContext context) =>
         context.Account.User ?? (access.IsOn && access.TryIdentify(context, out AuthIdentity who) ? who.User : null);
+
+    /// <summary>The line of a call that has not run.</summary>
+    private ReadOnlySpan<byte> LineBefore(Route route, IMessage? request, CallContext context, string outcome, EtcdError? refusal = null)
+    {
+        AuditLine line = Begin(route, request, context.Account, UserOf(context), outcome);
+        if (refusal is not null)
+            line.Text("error"u8, refusal.Message);
+        AuditedRequest.Write(line, route, request, response: null);
+        return line.End();
+    }
 
     private ReadOnlySpan<byte> LineOf(Route route, IMessage? request, CallContext context, string outcome, object? response, EtcdError? failure)
     {

@@ -47,7 +47,7 @@ internal sealed class MachineRoll(LocalMember member, IEngineView state, IPeerTr
             throw PkiErrors.BadMachine.ToException();
         RecordedMachine machine = new() { Name = asked.Name, PeerUrl = asked.PeerUrl, Key = asked.Key, Revokes = asked.Revokes, Standby = asked.Standby, AwaitedUntil = Now + GraceSeconds };
 
-        // Only the holder of a token may make a strict audit log wait for the disk.
+        // Only the holder of a token may make the audit log wait for the disk.
         RequireValid(request, await records.ReadAsync(cancellation));
         await announce();
         ClusterRecord admitted = await records.ChangeAsync(Admit, cancellation);
