@@ -52,6 +52,9 @@ public sealed class HeapShareTests(ITestOutputHelper output) : IDisposable
         {
             await large.ReadyAsync();
             await AddKeysAsync(client, keys);
+
+            // A start measures the database, so this commits it. Otherwise a third of the keys can be only in the log at the kill.
+            await client.Maintenance.DefragmentAsync(_url);
         }
 
         using HostProcess host = new(OnDisk);
